@@ -10,7 +10,7 @@ use catalog::{
 
 use crate::{
     Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Change, Decision, DecisionSite,
-    ItemFields, Permit, categories, employees, items, products, review, validation,
+    ItemFields, Permit, categories, employees, items, products, review, taxes, validation,
 };
 
 /// Decides on a request. The caller writes the change, and nothing else, in the actor's name.
@@ -52,6 +52,9 @@ fn try_decide(
     };
 
     resolve_numbers(&mut writes, is_file, state);
+    if matches!(state.site(), DecisionSite::Lane(_)) {
+        writes.extend(taxes::follow_twins(&writes, state));
+    }
 
     let promotions = current_promotions(&writes, state);
     let mut change = Change {

@@ -17,6 +17,7 @@ mod products;
 mod review;
 mod settings;
 mod state;
+mod taxes;
 mod validation;
 
 pub use access::{Access, AccessScope, Actor, Permit, Reach};
@@ -33,4 +34,5 @@ pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;
 pub use settings::{SettingsError, settings_error};
 pub use state::{AdminState, DecisionSite};
+pub use taxes::twin_of;
 pub use validation::{card_data_error, promotions_error, record_error};

@@ -49,6 +49,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_reused_ids(&records, state)?,
         review_lasting_merges(&items, state)?,
         review_brought_tax(change, state),
+        review_unreached_taxes(change, state)?,
         review_last_manager(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
@@ -171,6 +172,51 @@ fn review_brought_tax(change: &Change, state: &ScopeState<'_>) -> Option<Note> {
     };
     (state.stores.len() > 1 && !state.is_published(RecordSection::Taxes, &tax.id.0))
         .then(|| question.note())
+}
+
+/// Asks about a new rate for the general tax that some of a store's items miss, because they name it by another id.
+fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let is_meant = |write: &&RecordWrite| {
+        write.key().0 == RecordSection::Taxes && !matches!(write, RecordWrite::Implied(_))
+    };
+    let meant = BTreeSet::from_iter(change.writes.iter().filter(is_meant).map(|it| it.key().1));
+    let written = Vec::from_iter(change.records.iter().filter_map(|record| match record {
+        Record::Tax(tax) if meant.contains(&tax.id.0) => Some(tax),
+        _ => None,
+    }));
+    if written.is_empty() {
+        return Ok(None);
+    }
+
+    let mut unreached = Vec::new();
+    for store in &state.stores {
+        let own = state.of_store(store.store)?;
+        let taxes = own.taxes();
+
+        for new in &written {
+            let other = match own.tax(&new.id) {
+                Some(old) => admin::twin_of(&old, &taxes).cloned(),
+                None if new.id.0 == TaxId::STANDARD => {
+                    catalog::default_tax(&taxes).and_then(|id| own.tax(&TaxId(id)))
+                }
+                None => None,
+            };
+            let other = other.filter(|it| it.rate != new.rate && !meant.contains(&it.id.0));
+            unreached.extend(other.map(|tax| (&store.name, tax)));
+        }
+        own.check()?;
+    }
+
+    Ok(unreached.first().map(|(store, tax)| {
+        i18n::admin::TaxUnreached {
+            count: unreached.len(),
+            store,
+            name: &tax.name,
+            rate: tax.rate,
+            id: &tax.id,
+        }
+        .note()
+    }))
 }
 
 /// Asks about each tax that an item gets and that head office has never published, unless all stores mean the same by it.

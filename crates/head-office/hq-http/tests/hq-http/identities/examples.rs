@@ -940,3 +940,29 @@ async fn the_receiver_is_told_of_a_shipments_tax_and_of_its_taken_number() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_rate_that_reaches_only_some_of_a_stores_items_is_questioned() {
+    with_chain(0, async |run| {
+        run.shops[0] = Shop::without_taxes(1);
+        run.shops[0].import("tax_id,name,rate\nstate,Sales tax,5", run.now_ms);
+        for shop in &mut run.shops {
+            shop.enroll(&run.hq, run.now_ms).await;
+        }
+        run.sync_all().await;
+
+        for (rows, is_questioned) in [
+            ("standard,Sales tax,6", true),
+            ("standard,Sales tax,7\nstate,Sales tax,7", false),
+        ] {
+            run.publish(format!("tax_id,name,rate\n{rows}")).await;
+            assert_eq!(
+                run.questions.contains("goes on charging Sales tax (5%)"),
+                is_questioned,
+                "{}",
+                run.questions
+            );
+        }
+    })
+    .await;
+}

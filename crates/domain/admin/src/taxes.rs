@@ -1,0 +1,69 @@
+//! Keeps a store's general tax in one piece after it has joined a chain.
+//!
+//! The chain's items name the tax `standard`. A store whose general tax has another id gets a copy under that id, and
+//! its owner sees the two as one tax.
+
+use catalog::{Record, RecordSection, RecordWrite, TaxCategory, TaxId};
+
+use crate::AdminState;
+
+/// Returns the other record of a tax that a store has twice.
+pub fn twin_of<'a>(tax: &TaxCategory, all: &'a [TaxCategory]) -> Option<&'a TaxCategory> {
+    all.iter().find(|other| {
+        (tax.id.0 == TaxId::STANDARD) != (other.id.0 == TaxId::STANDARD)
+            && (&other.name, other.rate) == (&tax.name, tax.rate)
+    })
+}
+
+/// Returns the writes that repeat each change of a tax for its twin.
+pub(crate) fn follow_twins(writes: &[RecordWrite], state: &dyn AdminState) -> Vec<RecordWrite> {
+    let written = Vec::from_iter(
+        writes
+            .iter()
+            .filter(|it| it.key().0 == RecordSection::Taxes),
+    );
+    if written.is_empty() {
+        return Vec::new();
+    }
+
+    let all = state.taxes();
+    let followers = written.iter().filter_map(|write| {
+        let old = state.tax(&write.key().1.as_str().into())?;
+        let Record::Tax(new) = write.apply(Some(&Record::Tax(old.clone())))? else {
+            return None;
+        };
+
+        let id = twin_of(&old, &all)?.id.clone();
+        let is_written = written.iter().any(|it| it.key().1 == id.0);
+        (new != old && !is_written).then(|| Record::Tax(TaxCategory { id, ..new }).into())
+    });
+    followers.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use money::Rate;
+
+    use super::*;
+
+    #[test]
+    fn only_the_standard_tax_and_its_exact_copy_are_twins() {
+        let tax = |id: &str, name: &str, percent| TaxCategory {
+            id: id.into(),
+            name: name.to_owned(),
+            rate: Rate::from_percent(percent),
+            ..sale::untaxed(catalog::Language::English)
+        };
+        let all = [
+            tax("standard", "Sales", 5),
+            tax("state", "Sales", 5),
+            tax("food", "Food", 5),
+            tax("old", "Sales", 4),
+        ];
+
+        let twins = all
+            .each_ref()
+            .map(|it| twin_of(it, &all).map(|twin| twin.id.0.as_str()));
+        assert_eq!(twins, [Some("state"), Some("standard"), None, None]);
+    }
+}
