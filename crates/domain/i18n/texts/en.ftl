@@ -1198,6 +1198,7 @@ admin-renamed-employee = { $old } becomes { $new }, and can still sign in with t
 admin-moved-terms = Items whose tax, minimum age or EBT setting changes with their category: { $count }. For example, { $name } goes from { $old } to { $new }.
 admin-guessed-tax = The file does not say which of your taxes applies to some new items ({ $count }), so they get { $name }. If that is wrong, add a column for the tax, or give their department one first.
 admin-replaces-own-values = Prices, taxes, minimum ages or deposits that stores have chosen themselves, and that this replaces: { $count }. For example, in { $store }, { $name } goes from { $old } to { $new }. To spare a store, publish to the others only.
+admin-may-replace-own-values = Too many of the stores’ own items are affected to compare them all. This may replace a price, tax, minimum age or deposit that a store has chosen for { $count } more. To see those, publish to fewer stores at a time.
 admin-last-manager = { $name } is the only manager of { $store }, and keeps that access until the store has another. To end it now, add a manager first.
 admin-only-number-matches = Rows that have the number of one of your items, but a quite different name: { $count }. For example, “{ $theirs }” would be taken for your { $ours }. If these are a supplier’s numbers, leave that column unused.
 admin-still-on-sale = Lowered prices that a promotion lowers further: { $count }. For example, { $name } at { $price } sells for { $paid } with “{ $offers }”.

@@ -1167,6 +1167,7 @@ admin-renamed-employee = { $old } pasa a ser { $new } y puede seguir entrando co
 admin-moved-terms = Artículos cuyo impuesto, edad mínima o ajuste de EBT cambia con su categoría: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }.
 admin-guessed-tax = El archivo no indica qué impuesto se aplica a algunos artículos nuevos ({ $count }), así que reciben { $name }. Si no es correcto, añada una columna para el impuesto o asigne antes uno a su sección.
 admin-replaces-own-values = Precios, impuestos, edades mínimas o depósitos que eligieron las tiendas y que se sustituyen: { $count }. Por ejemplo, en { $store }, { $name } pasa de { $old } a { $new }. Para excluir una tienda, publique solo para las demás.
+admin-may-replace-own-values = Hay demasiados artículos propios de las tiendas para compararlos todos. En { $count } más, esto puede sustituir un precio, un impuesto, una edad mínima o un depósito que eligió una tienda. Para verlos, publique en menos tiendas a la vez.
 admin-last-manager = { $name } es el único encargado de { $store } y conserva ese acceso hasta que la tienda tenga otro. Para quitárselo ya, añada antes un encargado.
 admin-only-number-matches = Filas con el número de uno de sus artículos, pero con un nombre muy distinto: { $count }. Por ejemplo, «{ $theirs }» se tomaría por su artículo { $ours }. Si son números de un proveedor, no use esa columna.
 admin-still-on-sale = Precios rebajados que una promoción rebaja aún más: { $count }. Por ejemplo, { $name } a { $price } se vende por { $paid } con «{ $offers }».

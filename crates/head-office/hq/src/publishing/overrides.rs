@@ -15,7 +15,7 @@ use crate::{PublishScope, Result};
 
 /// The fields of an item that decide what a customer pays, and who may buy it.
 const TERMS: [&str; 4] = [Record::PRICE, "tax", "age_min", "deposit"];
-/// The number of the stores' own records that are examined.
+/// The number of the stores' own records that are examined. Any others get one general question.
 const EXAMINED_MAX: usize = 5000;
 
 /// Returns the fields of a write that a store has had no reason to expect. Overruling a store's price for a published
@@ -60,9 +60,9 @@ pub(super) fn review(
     writes: &[ScopedWrite],
     standing: &Standing,
     state: &ScopeState<'_>,
-) -> Result<Option<Question>> {
+) -> Result<Vec<Question>> {
     if state.stores.len() < 2 {
-        return Ok(None);
+        return Ok(Vec::new());
     }
 
     let mut surprising = BTreeMap::new();
@@ -74,10 +74,13 @@ pub(super) fn review(
     }
 
     let mut replaced = Vec::new();
-    let writers = state
-        .writers_of(&surprising.keys().copied().collect_vec())?
-        .into_iter();
-    for (id, keys) in &writers.take(EXAMINED_MAX).chunk_by(|(store, _)| *store) {
+    let writers = state.writers_of(&surprising.keys().copied().collect_vec())?;
+    let unexamined = writers.len().saturating_sub(EXAMINED_MAX);
+    for (id, keys) in &writers
+        .into_iter()
+        .take(EXAMINED_MAX)
+        .chunk_by(|(store, _)| *store)
+    {
         let store = state.of_store(id)?;
         let settings = &store.settings;
 
@@ -110,16 +113,17 @@ pub(super) fn review(
     }
 
     let count = replaced.len();
-    Ok(replaced.first().map(|[store, name, old, new]| {
-        Question(
-            i18n::admin::ReplacesOwnValues {
-                count,
-                store,
-                name,
-                old,
-                new,
-            }
-            .note(),
-        )
-    }))
+    let found = replaced.first().map(|[store, name, old, new]| {
+        i18n::admin::ReplacesOwnValues {
+            count,
+            store,
+            name,
+            old,
+            new,
+        }
+        .note()
+    });
+    let rest =
+        (unexamined > 0).then(|| i18n::admin::MayReplaceOwnValues { count: unexamined }.note());
+    Ok(found.into_iter().chain(rest).map(Question).collect())
 }
