@@ -122,7 +122,7 @@ impl HeadOffice {
     }
 
     /// Redeems a code in a request that was signed with the key `peer`. Repeating the request with the same
-    /// store and key succeeds and changes nothing.
+    /// store and key succeeds.
     pub async fn enroll(
         &self,
         peer: &str,
@@ -147,6 +147,11 @@ impl HeadOffice {
             }
             if claimed == 0 {
                 authenticate(tx, store, &peer)?;
+
+                // The cancellation of the earlier attempt may still be on its way, and must not end this one.
+                let sql =
+                    "UPDATE store SET last_seen_ms = $2 WHERE store = $1 AND last_seen_ms = 0";
+                tx.run(sql, params![store, now_ms])?;
                 return enrollment(tx, store);
             }
             if now_ms >= code.expires_ms {

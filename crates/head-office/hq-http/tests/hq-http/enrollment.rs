@@ -326,3 +326,22 @@ async fn a_certificate_counts_only_if_it_leads_back_to_an_active_key() {
     );
     assert_eq!(office.accepted_lanes().await, [1]);
 }
+
+#[tokio::test]
+async fn a_cancellation_ends_only_the_first_attempt_to_enroll() {
+    for attempts in [1, 2] {
+        let office = TestHq::open().await;
+        let code = office.issue_code(json!({ "name": "Corner" })).await;
+        for _ in 0..attempts {
+            redeem(&code, STORE, &[1]).await.unwrap();
+        }
+
+        office
+            .hq()
+            .cancel_enrollment(STORE, now_ms())
+            .await
+            .unwrap();
+        assert_eq!(office.stores().await.len(), attempts - 1);
+        redeem(&code, STORE, &[1]).await.unwrap();
+    }
+}
