@@ -356,6 +356,16 @@ fn items_named(tx: &Tx<'_>, text: &str) -> Result<Vec<ItemId>> {
         return Ok(vec![text.into()]);
     }
 
+    let key = || params![text, RecordSection::Items];
+    let is_chains = "SELECT id FROM published_write WHERE id = $1 AND section = $2 LIMIT 1";
+    let meanings = "SELECT DISTINCT goods FROM store_record WHERE number = $1 AND section = $2 AND is_active = 1";
+    if !tx.exists(is_chains, key())? && tx.fetch::<String>(meanings, key())?.len() > 1 {
+        bail!(
+            Conflict,
+            "stores use {text} for different items: use a barcode, or the id in the address of the item's page"
+        );
+    }
+
     let sql = "SELECT DISTINCT id FROM store_record WHERE number = $1 AND section = $2";
     let mut ids = tx.query(sql, params![text, RecordSection::Items], ItemId)?;
     if let Ok(code) = ItemCode::parse(text)

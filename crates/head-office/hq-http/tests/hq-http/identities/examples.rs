@@ -148,6 +148,15 @@ async fn stores_see_each_others_stock_of_their_own_copies() {
             .into_iter()
             .map(|it| (it.store, it.milli));
         assert_eq!(Vec::from_iter(levels), [(run.shops[1].id(), 4000)]);
+
+        let by_number = async |number: &str| {
+            run.hq
+                .stock_of_item(number.to_owned(), None, (None, 9), run.now_ms)
+                .await
+        };
+        assert!(by_number("8").await.is_ok());
+        let refusal = by_number("7").await.err().unwrap().to_string();
+        assert!(refusal.contains("for different items"), "{refusal}");
     })
     .await;
 }
