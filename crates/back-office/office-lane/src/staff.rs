@@ -49,6 +49,10 @@ impl StaffHost for LaneOffice {
         Ok(Some(employees.collect()))
     }
 
+    fn may_show_undone_staff(&self, _: &Cx) -> OfficeResult<bool> {
+        Ok(false)
+    }
+
     fn save_employee(
         &self,
         cx: &Cx,

@@ -122,6 +122,8 @@ requests! {
         /// Returns the employees who have a badge, or `None` if this host cannot issue badges and PINs. A host that
         /// can also serves `POST /staff/badge`.
         fn badge_holders() -> Option<BTreeSet<EmployeeId>>, Permit::Staff;
+        /// Returns whether the staff may show changes that their store has undone, because a thief could have made them.
+        fn may_show_undone_staff() -> bool, Permit::Staff;
         /// Adds or changes an employee. In a store, a manager must approve `summary` at a register, which also asks
         /// for a new PIN if `sets_pin` is true.
         fn save_employee(edit: EmployeeEdit, sets_pin: bool, summary: String) -> SavedChange, Permit::Staff;

@@ -1035,6 +1035,7 @@ staff-can-void-receipt = Bon stornieren
 staff-can-void-sale = Verkauf abbrechen
 staff-cash = Kassenführung
 staff-chain-note = Diese Mitarbeiter können sich in allen gewählten Filialen anmelden. Wählen Sie eine Filiale, um ihr Personal zu sehen.
+staff-may-be-undone = Diese Filiale hat eine Kasse stillgelegt. Wurde sie gestohlen, hat die Filiale die Personaländerungen des Diebes zurückgenommen, die diese Liste noch zeigen kann. Um sicherzugehen, dass jemand ausgeschieden ist, entfernen Sie die Person hier erneut.
 staff-declined = Abgelehnt
 staff-devices = Gekoppelte Geräte
 staff-discount-limit = Manueller Rabatt (%)

@@ -1036,6 +1036,7 @@ staff-can-void-receipt = Void a receipt
 staff-can-void-sale = Void a sale
 staff-cash = Cash management
 staff-chain-note = These employees can sign in at all of the selected stores. Choose a store to see its own staff.
+staff-may-be-undone = This store has retired a register. If it was stolen, the store has undone the thief’s changes to its staff, which this list may still show. To be sure that someone has left, remove them here again.
 staff-declined = Declined
 staff-devices = Paired devices
 staff-discount-limit = Manual discount (%)

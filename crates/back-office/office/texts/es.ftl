@@ -1035,6 +1035,7 @@ staff-can-void-receipt = Anular un recibo
 staff-can-void-sale = Anular una venta
 staff-cash = Gestión de caja
 staff-chain-note = Estos empleados pueden iniciar sesión en todas las tiendas seleccionadas. Elija una tienda para ver su personal.
+staff-may-be-undone = Esta tienda ha retirado una caja. Si fue robada, la tienda deshizo los cambios de personal del ladrón, que esta lista aún puede mostrar. Para asegurarse de que alguien ya no tiene acceso, quítelo aquí de nuevo.
 staff-declined = Rechazado
 staff-devices = Dispositivos vinculados
 staff-discount-limit = Descuento manual (%)

@@ -1035,6 +1035,7 @@ staff-can-void-receipt = Annuler un ticket
 staff-can-void-sale = Annuler une vente
 staff-cash = Gestion de caisse
 staff-chain-note = Ces employés peuvent se connecter dans tous les magasins sélectionnés. Choisissez un magasin pour voir son personnel.
+staff-may-be-undone = Ce magasin a retiré une caisse. Si elle a été volée, le magasin a annulé les changements de personnel du voleur, que cette liste peut encore afficher. Pour être sûr qu’une personne n’a plus accès, retirez-la ici de nouveau.
 staff-declined = Refusé
 staff-devices = Appareils associés
 staff-discount-limit = Remise manuelle (%)

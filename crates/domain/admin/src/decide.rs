@@ -28,7 +28,7 @@ fn try_decide(
     actor.require(permit.unwrap_or(Permit::Public))?;
 
     let is_file = matches!(request.command, AdminCommand::Import(_));
-    let restates_price = is_price_for_stores(&request.command, state);
+    let restated = restated_field(&request.command, state);
     let mut inherited_costs = Vec::new();
     let whole = |records: Vec<Record>| Vec::from_iter(records.into_iter().map(RecordWrite::from));
     let mut writes = match request.command {
@@ -99,7 +99,7 @@ fn try_decide(
         let write = match &before {
             Some(before) if !is_file => {
                 let mut fields = before.changed_fields(&record);
-                fields.extend(restates_price.then_some(Record::PRICE.into()));
+                fields.extend(restated.map(Into::into));
                 (!fields.is_empty()).then(|| RecordWrite::select(&record, fields))
             }
             _ => Some(write),
@@ -215,24 +215,27 @@ fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminS
     }
 }
 
-/// Returns whether head office saves only an item's price. That publishes the price even if it is unchanged, which
-/// overrules the stores' own edits.
-fn is_price_for_stores(command: &AdminCommand, state: &dyn AdminState) -> bool {
-    let AdminCommand::SaveItem {
-        item: Some(_),
-        fields,
-    } = command
-    else {
-        return false;
-    };
+/// Returns the field that head office publishes even if it is unchanged, which overrules the stores' own edits: a price
+/// that is saved by itself, or a dismissal.
+fn restated_field(command: &AdminCommand, state: &dyn AdminState) -> Option<&'static str> {
+    if !matches!(state.site(), DecisionSite::HeadOffice { .. }) {
+        return None;
+    }
 
-    let only_price = ItemFields {
-        price: fields.price.clone(),
-        ..ItemFields::default()
-    };
-    fields.price.is_some()
-        && **fields == only_price
-        && matches!(state.site(), DecisionSite::HeadOffice { .. })
+    match command {
+        AdminCommand::SaveItem {
+            item: Some(_),
+            fields,
+        } if fields.price.is_some() => {
+            let only_price = ItemFields {
+                price: fields.price.clone(),
+                ..ItemFields::default()
+            };
+            (**fields == only_price).then_some(Record::PRICE)
+        }
+        AdminCommand::SaveEmployee(edit) if !edit.is_active => Some("left"),
+        _ => None,
+    }
 }
 
 /// Returns the permit that a command needs, or `None` if each of its records needs its own.

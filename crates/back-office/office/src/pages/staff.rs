@@ -112,6 +112,7 @@ fn list(cx: &Cx) -> PageResult {
 
     let body = html! {
         (tabs(cx))
+        @if cx.may_show_undone_staff()? { (cx.notice(Tint::Info, "staff-may-be-undone")) }
         .card { .toolbar { (form::search(cx, "staff-search", &[])) } #results { (table) (cx.added_in_stores(catalog::RecordSection::Employees)?) } }
         @if !cx.is_one_store() { (cx.hint("staff-chain-note")) }
     };
@@ -166,7 +167,12 @@ fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
                     (action("/staff/badge", ("revoke", ""), "staff-print-badge"))
                 }))
             }
-            @if one.left { (row(Icon::UserX, "staff-left", action("/staff/edit", ("do", "restore"), "items-restore"))) }
+            @if one.left {
+                (row(Icon::UserX, "staff-left", html! {
+                    @if cx.may_show_undone_staff()? { (action("/staff/edit", ("do", "remove"), "items-remove")) }
+                    (action("/staff/edit", ("do", "restore"), "items-restore"))
+                }))
+            }
             @else { (row(Icon::UserCheck, "staff-active", action("/staff/edit", ("do", "remove"), "items-remove"))) }
         }
     };
