@@ -142,6 +142,7 @@ fn try_decide(
         let mut questions = review::review(actor, &change, &offers, state);
         if is_file {
             questions.extend(review::review_renamed_staff(&change, state));
+            questions.extend(review::review_ended_terms(&change, state));
         }
         if !questions.is_empty() {
             return Ok(Decision::Question(questions));

@@ -436,6 +436,21 @@ pub(crate) fn review_renamed_staff(change: &Change, state: &dyn AdminState) -> O
     })
 }
 
+/// Asks about a file that ends an item's age check or deposit, as a cell that was merely left empty does.
+pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    let records = Vec::from_iter(&change.records);
+    let mut ended = written_items(&records).into_values().filter(|new| {
+        state.item(&new.id).is_some_and(|old| {
+            (old.age_min.is_some() && new.age_min.is_none())
+                || (old.deposit.is_some() && new.deposit.is_none())
+        })
+    });
+
+    let name = &ended.next()?.description;
+    let count = 1 + ended.count();
+    Some(Question(admin::EndsTerms { count, name }.note()))
+}
+
 /// Asks about a new variant that its product has already, or that escapes a sales ban on the other variants.
 fn review_new_variants(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
     let written = written_items(records);

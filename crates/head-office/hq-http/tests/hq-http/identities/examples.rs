@@ -531,6 +531,10 @@ async fn an_empty_cell_does_not_end_a_term_that_only_the_store_has() {
         for (cells, age_min) in [(",", Some(21)), ("18,", Some(18)), (",", None)] {
             run.publish(format!("item_id,price,age_min,deposit\n7,2.10,{cells}"))
                 .await;
+            assert_eq!(
+                run.questions.contains("lose their minimum age"),
+                age_min.is_none()
+            );
             run.sync_all().await;
             assert_eq!(
                 terms(run),
