@@ -39,6 +39,9 @@ const CASE_WORDS: &str = "case cases carton cartons cs";
 /// The words of a column that may hold the number of units in a case.
 const PACK_WORDS: &str = "pack case carton";
 
+/// The words that make an amount include tax.
+const GROSS_WORDS: &str = "inc incl including inclusive inkl brutto ttc incluido";
+
 const fn rule(field: &'static str, needs: &'static [&'static str], excludes: &'static str) -> Rule {
     Rule {
         field,
@@ -235,6 +238,18 @@ impl Header {
             }
             [] if !counts_cases => {}
             _ => self.questions.push(i18n::admin::CASES_OR_UNITS.note()),
+        }
+    }
+
+    /// Asks about costs that include a tax, which a store that reclaims it must not count as a cost.
+    pub(super) fn question_gross_costs(&mut self) {
+        let amount = if self.has("cost") {
+            "cost"
+        } else {
+            "line_total"
+        };
+        if self.is_named(amount, GROSS_WORDS) {
+            self.questions.push(i18n::admin::COST_INCLUDES_TAX.note());
         }
     }
 

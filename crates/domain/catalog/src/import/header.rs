@@ -368,6 +368,7 @@ impl Header {
         if kind == ImportKind::Delivery {
             header.recognize_cases(&map);
         }
+        header.question_gross_costs();
         if let Some(place) = header.column_index("cost")
             && normalize_column_name(&header.english[place]) == "amount"
         {

@@ -86,6 +86,8 @@ pub struct Merger {
     pub(super) stock: Vec<ImportedStock>,
     /// The names on a delivery's lines whose total does not follow from their cost, quantity and discount.
     unexplained_totals: Vec<String>,
+    /// The names on a delivery's lines whose unit price was read as that of a case.
+    case_priced: Vec<String>,
     /// The names in the store and in the file of each item that only its number matches, by line.
     strangers: BTreeMap<u64, [String; 2]>,
     /// Whether a line counts cases without stating their size.
@@ -189,6 +191,7 @@ impl Merger {
             untaxed,
             cases,
             self.total_question(),
+            self.case_price_question(),
             self.customer_question(),
         ]
         .into_iter()

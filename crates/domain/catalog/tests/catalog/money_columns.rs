@@ -125,7 +125,9 @@ fn an_invoices_discounts_and_cases_are_applied_or_questioned() {
             "2,12,6.00,12.00",
             (24, 1200, false),
         ),
-        ("Cases,Pack,Unit Price", "2,12,24.00", (24, 4800, false)),
+        ("Cases,Pack,Unit Price", "2,12,24.00", (24, 4800, true)),
+        ("Qty,Cost incl. VAT", "10,4.80", (10, 4800, true)),
+        ("Qty,Cost excl. VAT", "10,4.00", (10, 4000, false)),
         ("Cases,Price", "2,18.00", (2, 3600, true)),
     ] {
         let plan = read(ImportKind::Delivery, &format!("SKU,{columns}\nS1,{cells}"));

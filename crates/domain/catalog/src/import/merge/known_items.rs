@@ -207,7 +207,11 @@ impl Merger {
             "case" => false,
             "unit" => match by_total {
                 Some(net) => net.scaled.saturating_mul(2) > stated.scaled,
-                None => !item.sells_below(stated),
+                None if pack > 1 && item.sells_below(stated) => {
+                    self.case_priced.push(item.description.clone());
+                    false
+                }
+                None => true,
             },
             _ => counts_pieces(patch),
         };
@@ -245,6 +249,14 @@ impl Merger {
         let count = self.unexplained_totals.len();
 
         Some(i18n::admin::UnexplainedTotal { count, name }.note())
+    }
+
+    /// Returns the question about "unit prices" that were taken for those of cases, if there are any.
+    pub(super) fn case_price_question(&self) -> Option<i18n::Note> {
+        let name = self.case_priced.first()?;
+        let count = self.case_priced.len();
+
+        Some(i18n::admin::CasePrice { count, name }.note())
     }
 
     /// Reads a line of a count or a delivery. A count also returns the item's total so far.
