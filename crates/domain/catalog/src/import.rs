@@ -408,6 +408,13 @@ impl<R: Read> Import<R> {
         self.with_language(language)
     }
 
+    /// Gives new items without a tax the general one of each store that receives them. Call it after
+    /// [`Import::with_taxes`].
+    pub fn for_several_stores(mut self) -> Self {
+        self.merger.default_tax = Some(crate::TaxId::STANDARD.to_owned());
+        self
+    }
+
     /// Sets the store's date. Gift cards that expired before it are skipped.
     pub fn with_date(mut self, today: jiff::civil::Date) -> Self {
         self.merger.today = Some(today);

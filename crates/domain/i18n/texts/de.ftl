@@ -1359,6 +1359,7 @@ row-code-is-number = Code { $text } von Artikel { $id } ist auch die Nummer des 
 row-code-is-card = Code { $text } ist auch eine Kundenkarte, und ein Scan verkauft Artikel { $id }: Ändern Sie eines von beiden
 row-card-is-code = Karte { $card } ist auch ein Code des { $other }, den ein Scan verkauft: Ändern Sie eines von beiden
 row-no-tax = Keine Steuer angegeben: Neue Artikel werden ohne Steuer verkauft
+row-general-tax = Keine Steuer angegeben: Neue Artikel erhalten die allgemeine Steuer der jeweiligen Filiale
 row-assumed-tax = Keine Steuer angegeben: Neue Artikel erhalten die Steuer { $name }
 row-new-tax-included = Neue Steuerkategorie { $id }: { $rate }, im Preis enthalten
 row-new-tax-added = Neue Steuerkategorie { $id }: { $rate }, zuzüglich zum Preis

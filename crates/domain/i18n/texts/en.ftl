@@ -1392,6 +1392,7 @@ row-code-is-number = Code { $text } of item { $id } is also the number of { $oth
 row-code-is-card = Code { $text } is also a customer's card, and a scan sells item { $id }: change one of them
 row-card-is-code = Card { $card } is also a code of { $other }, which a scan sells: change one of them
 row-no-tax = No tax is given: new items are sold without tax
+row-general-tax = No tax is given: new items get each store’s general tax
 row-assumed-tax = No tax is given: new items get the tax { $name }
 row-new-tax-included = New tax category { $id }: { $rate }, included in prices
 row-new-tax-added = New tax category { $id }: { $rate }, added to prices

@@ -1359,6 +1359,7 @@ row-code-is-number = El código { $text } del artículo { $id } también es la r
 row-code-is-card = El código { $text } también es la tarjeta de un cliente, y al escanearlo se vende el artículo { $id }: cambie uno de los dos
 row-card-is-code = La tarjeta { $card } también es un código del { $other }, que se vende al escanearla: cambie uno de los dos
 row-no-tax = No se indica ningún impuesto: los artículos nuevos se venden sin impuesto
+row-general-tax = No se indica impuesto: los artículos nuevos reciben el impuesto general de cada tienda
 row-assumed-tax = No se indica ningún impuesto: los artículos nuevos reciben el impuesto { $name }
 row-new-tax-included = Nueva categoría de impuesto { $id }: { $rate }, incluido en los precios
 row-new-tax-added = Nueva categoría de impuesto { $id }: { $rate }, añadido a los precios

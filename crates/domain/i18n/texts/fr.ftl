@@ -1359,6 +1359,7 @@ row-code-is-number = Le code { $text } de l'article { $id } est aussi la référ
 row-code-is-card = Le code { $text } est aussi la carte d'un client, et un scan vend l'article { $id } : modifiez l'un des deux
 row-card-is-code = La carte { $card } est aussi un code de { $other }, qu'un scan vend : modifiez l'un des deux
 row-no-tax = Aucune taxe n'est indiquée : les nouveaux articles sont vendus sans taxe
+row-general-tax = Aucune taxe n’est indiquée : les nouveaux articles reçoivent la taxe générale de chaque magasin
 row-assumed-tax = Aucune taxe n'est indiquée : les nouveaux articles reçoivent la taxe { $name }
 row-new-tax-included = Nouvelle catégorie de taxe { $id } : { $rate }, comprise dans les prix
 row-new-tax-added = Nouvelle catégorie de taxe { $id } : { $rate }, ajoutée aux prix

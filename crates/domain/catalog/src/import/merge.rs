@@ -61,7 +61,7 @@ pub struct Merger {
     pub(super) seen: SeenKeys,
     taxes: Vec<TaxCategory>,
     /// The store's standard (or only) tax category, as it was before this file added any.
-    default_tax: Option<String>,
+    pub(super) default_tax: Option<String>,
     /// The most common tax in each department, as far as it was needed.
     department_taxes: BTreeMap<crate::DepartmentId, Option<crate::TaxId>>,
     /// The names of the items that go untaxed only because their tax cell is empty, by line.

@@ -255,6 +255,10 @@ impl Upload {
 
         let taxes = known.records.taxes.values().cloned().collect();
         let mut import = open(cx, &csv, purpose.kind).with_taxes(taxes);
+        if !cx.is_one_store() {
+            import = import.for_several_stores();
+        }
+
         let mut plan = ImportPlan::default();
         let is_too_large = !import.read_into(&mut plan, &known, ROWS_MAX);
 

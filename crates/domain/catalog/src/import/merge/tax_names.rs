@@ -235,9 +235,11 @@ impl Merger {
             .taxes
             .iter()
             .find(|tax| Some(&tax.id.0) == usual.as_ref());
-        let note = category.map_or(row::NO_TAX.note(), |tax| {
-            row::AssumedTax { name: &tax.name }.note()
-        });
+        let note = match category {
+            Some(tax) => row::AssumedTax { name: &tax.name }.note(),
+            None if usual.is_some() => row::GENERAL_TAX.note(),
+            None => row::NO_TAX.note(),
+        };
         self.add_note(patch.row, note);
         patch.set("tax", usual.unwrap_or_default());
     }
