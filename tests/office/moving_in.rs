@@ -187,11 +187,17 @@ fn an_owner_moves_in_and_joins_a_chain() {
         ),
     );
     browser.click("Import these changes").expect("Published");
-    block_on(
-        lane.client
-            .enroll(&block_on(chain.enrollment_code(&[])), true),
-    )
-    .expect("the store joins");
+
+    let code = block_on(chain.enrollment_code(&[]));
+    browser.open(&lane_link(lane));
+    browser.open("/lanes/head-office");
+    browser.submit(&[("Enrollment code", &code)], "Connect");
+    approve(&browser, lane, &[]);
+    browser.expect("the chain's London gin (22.00)");
+    block_on(expect_price(lane, BARCODE, Some(2000)));
+    browser.click("Join the chain");
+    approve(&browser, lane, &[]);
+    browser.expect("connected to head office");
 
     block_on(expect_price(lane, BARCODE, Some(2200)));
     block_on(expect_price(lane, "LS-M", Some(4500)));

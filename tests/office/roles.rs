@@ -99,7 +99,7 @@ const GRANTS: [Grant; 4] = [
             W devices {"request":"show"}
             W print-recovery-key
             WAB invite
-            WA enroll {"code":"hq1-","is_confirmed":false}
+            WAB enroll {"code":"hq1-","is_confirmed":false}
             WB remove-sample-data
             B undo {"change":"x"}
             B keep-photo {"file":[255,216,255,192,0,17,8,0,16,0,16,255,217]}
@@ -118,7 +118,7 @@ const GRANTS: [Grant; 4] = [
             B open-balances {"balances":[],"dry_run":true}
             B export-customers
             B erase-customer {"customer":"x"}"#,
-        paths: "POST:/attention /undo /changes POST:/lanes/view /lanes/add /customers/erase /customers/export
+        paths: "POST:/attention /undo /changes POST:/lanes/view /lanes/add /lanes/head-office /customers/erase /customers/export
             /accounting /accounting/account /accounting/accounts /accounting/day /accounting/export
             /accounting/cards /accounting/liabilities /stock/value /stock/review
             POST:/items POST:/items/photo /items/archive /items/bulk /items/edit /items/import /items/labels

@@ -225,7 +225,7 @@ fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<impl Render> {
 }
 
 /// Makes a change to the store's membership, which needs a quorum.
-fn change_members<R: Request>(
+pub(crate) fn change_members<R: Request>(
     cx: &Cx,
     query: R,
     summary: String,

@@ -8,6 +8,7 @@ mod attention;
 mod card_results;
 mod changes;
 mod customers;
+mod enrollment;
 mod follower;
 mod journals;
 mod lanes;
@@ -75,6 +76,7 @@ pub fn routes() -> Vec<PageRoute> {
         access::routes(),
         card_results::routes(),
         changes::routes(),
+        enrollment::routes(),
         lanes::routes(),
         staff::routes(),
     ]

@@ -94,6 +94,14 @@ lanes-sponsored = Von ihr hinzugefügte Kassen
 lanes-sponsored-help = Diese Kassen bleiben in der Filiale, wenn diese hier stillgelegt wird. Öffnen Sie nach Verlust oder Diebstahl jede fremde Kasse und legen Sie sie ebenfalls still.
 lanes-silent = Kasse { $number } hat sich seit { $since } nicht gemeldet.
 lanes-version = Version
+enrollment-ask = Diese Filiale mit einer Zentrale verbinden, die dann Preise und Personal ändern kann
+enrollment-change = Diese Filiale ist mit { $address } verbunden. Wenn die Zentrale umgezogen ist oder einen neuen Code geschickt hat, geben Sie die neue Adresse oder den Code ein.
+enrollment-code = Anmeldecode
+enrollment-connect = Verbinden
+enrollment-done = Die Filiale ist mit der Zentrale verbunden.
+enrollment-intro = Um einer Kette beizutreten, bitten Sie deren Zentrale um einen Anmeldecode, und fügen Sie ihn hier ein. Ändert der Beitritt etwas in dieser Filiale, sehen Sie das vorher.
+enrollment-join = Der Kette beitreten
+enrollment-review = Das ändert sich mit dem Beitritt
 
 receipts-emailing = Der Beleg wird gesendet, sobald der Mailserver erreichbar ist.
 receipts-printing = Die Kopie wurde an den Drucker von Kasse { $number } gesendet.

@@ -94,6 +94,14 @@ lanes-sponsored = Registers that it added
 lanes-sponsored-help = These registers stay in the store if this one is retired. If it was lost or stolen, open any that is not yours and retire it too.
 lanes-silent = Register { $number } has not reported since { $since }.
 lanes-version = Version
+enrollment-ask = Connect this store to a head office, which can then change its prices and staff
+enrollment-change = This store is connected to { $address }. If head office has moved or has sent you a new code, enter its new address or the code.
+enrollment-code = Enrollment code
+enrollment-connect = Connect
+enrollment-done = The store is connected to head office.
+enrollment-intro = To join a chain, ask its head office for an enrollment code and paste it here. If joining would change anything in this store, you see that first.
+enrollment-join = Join the chain
+enrollment-review = Joining the chain changes this
 
 receipts-emailing = The receipt will be emailed as soon as the mail server can be reached.
 receipts-printing = The copy was sent to the printer of register { $number }.

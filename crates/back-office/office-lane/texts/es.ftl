@@ -94,6 +94,14 @@ lanes-sponsored = Cajas que ha añadido
 lanes-sponsored-help = Estas cajas siguen en la tienda si esta se da de baja. En caso de pérdida o robo, abra las que no sean suyas y delas de baja también.
 lanes-silent = La caja { $number } no ha enviado datos desde { $since }.
 lanes-version = Versión
+enrollment-ask = Conectar esta tienda a una central, que podrá cambiar sus precios y su personal
+enrollment-change = Esta tienda está conectada a { $address }. Si la central ha cambiado de dirección o ha enviado un código nuevo, introduzca la nueva dirección o el código.
+enrollment-code = Código de alta
+enrollment-connect = Conectar
+enrollment-done = La tienda está conectada a la central.
+enrollment-intro = Para unirse a una cadena, pida un código de alta a su central y péguelo aquí. Si unirse cambia algo en esta tienda, lo verá antes.
+enrollment-join = Unirse a la cadena
+enrollment-review = Unirse a la cadena cambia esto
 
 receipts-emailing = El recibo se enviará en cuanto el servidor de correo esté disponible.
 receipts-printing = La copia se envió a la impresora de la caja { $number }.

@@ -94,6 +94,14 @@ lanes-sponsored = Caisses qu’elle a ajoutées
 lanes-sponsored-help = Ces caisses restent dans le magasin si celle-ci est retirée. En cas de perte ou de vol, ouvrez celles qui ne sont pas à vous et retirez-les aussi.
 lanes-silent = La caisse { $number } n’a rien transmis depuis { $since }.
 lanes-version = Version
+enrollment-ask = Connecter ce magasin à un siège, qui pourra alors modifier ses prix et son personnel
+enrollment-change = Ce magasin est connecté à { $address }. Si le siège a changé d’adresse ou a envoyé un nouveau code, saisissez la nouvelle adresse ou le code.
+enrollment-code = Code d’inscription
+enrollment-connect = Connecter
+enrollment-done = Le magasin est connecté au siège.
+enrollment-intro = Pour rejoindre une enseigne, demandez un code d’inscription à son siège et collez-le ici. Si cela change quelque chose dans ce magasin, vous le verrez d’abord.
+enrollment-join = Rejoindre l’enseigne
+enrollment-review = Rejoindre l’enseigne change ceci
 
 receipts-emailing = Le ticket sera envoyé dès que le serveur de messagerie sera joignable.
 receipts-printing = La copie a été envoyée à l’imprimante de la caisse { $number }.

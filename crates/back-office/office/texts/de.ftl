@@ -425,6 +425,7 @@ variants-value-omitted = Lassen Sie { $value } in der Liste. Zum Umbenennen wäh
 items-was = vorher { $value }
 
 lanes-add = Kasse hinzufügen
+lanes-head-office = Zentrale
 lanes-briefly =
     { $count ->
         [one] { $what } für { $count } Sekunde um { $from }

@@ -425,6 +425,7 @@ variants-value-omitted = Keep { $value } in the list. To rename it, choose Edit 
 items-was = was { $value }
 
 lanes-add = Add a register
+lanes-head-office = Head office
 lanes-briefly =
     { $count ->
         [one] { $what } for { $count } second at { $from }

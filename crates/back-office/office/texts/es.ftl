@@ -425,6 +425,7 @@ variants-value-omitted = Mantenga { $value } en la lista. Para cambiarle el nomb
 items-was = antes { $value }
 
 lanes-add = Añadir una caja
+lanes-head-office = Central
 lanes-briefly =
     { $count ->
         [one] { $what } durante { $count } segundo ({ $from })

@@ -425,6 +425,7 @@ variants-value-omitted = Gardez { $value } dans la liste. Pour le renommer, choi
 items-was = avant : { $value }
 
 lanes-add = Ajouter une caisse
+lanes-head-office = Siège
 lanes-briefly =
     { $count ->
         [one] { $what } pendant { $count } seconde à { $from }

@@ -191,7 +191,7 @@ declare::requests! {
         fn continue_without: ContinueWithoutLanes { employee: EmployeeId, pin: Pin } -> Vec<u32>,
             Public, [Window, Api];
         /// Enrolls the store with the head office that issued this code, unless that needs to be confirmed first.
-        fn enroll: Enroll { code: String, is_confirmed: bool } -> crate::EnrollReply, Manage, [Window, Api];
+        fn enroll: Enroll { code: String, is_confirmed: bool } -> crate::EnrollReply, Manage, [Window, Api, ApprovedForm];
         /// Records a decision on an exception, which needs a quorum. `accept_published` applies head office's
         /// change, if the exception is blocking one.
         fn settle: Settle { number: u64, decision: String, accept_published: bool } -> (), Edit, [Window, Api, Form];

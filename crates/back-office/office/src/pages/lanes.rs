@@ -91,6 +91,7 @@ fn page(cx: &Cx) -> PageResult {
     let actions = html! {
         @if !cx.site.is_head_office { (cx.button("/lanes/timeline", Icon::Activity, "lanes-timeline")) }
         @if !cx.site.is_head_office && cx.may(Permit::Manage) {
+            (cx.button("/lanes/head-office", Icon::Store, "lanes-head-office"))
             (cx.button("/lanes/add", Icon::Plus, "lanes-add"))
         } @else if !is_store {
             (cx.page_button("/stores", Icon::Store, "nav-stores"))
