@@ -34,6 +34,14 @@ const BARCODES: [&str; 2] = ["4006381333931", "5901234123457"];
 /// A code that each store gives to something else.
 const IN_STORE_CODE: &str = "2000000000015";
 
+/// A thing without a barcode that several stores have under one name.
+const LOOSE_THING: usize = BARCODES.len();
+
+/// Returns whether a thing has a minimum age, a deposit and the liquor tax, wherever a store creates it.
+fn is_liquor(thing: usize) -> bool {
+    thing.is_multiple_of(2)
+}
+
 /// Returns what an item really is. Its name is `Thing 7`, followed by any number of renamings.
 fn thing_of(item: &Item) -> usize {
     item.description.split(' ').nth(1).unwrap().parse().unwrap()
@@ -59,6 +67,8 @@ struct Shop {
     staff: Vec<(String, String)>,
     /// The items that have been shipped to the store, and what they are.
     shipments: Vec<(ItemId, usize)>,
+    /// Whether the store has several taxes, and gives its items terms of sale.
+    has_terms: bool,
 }
 
 impl Shop {
@@ -69,6 +79,15 @@ impl Shop {
             TIME.unix_ms,
         );
         shop
+    }
+
+    /// Returns the ids of the store's taxes on liquor and on food. Another store uses them the other way around.
+    fn special_taxes(&self) -> [&'static str; 2] {
+        if self.tax_percent.is_multiple_of(2) {
+            ["t2", "t3"]
+        } else {
+            ["t3", "t2"]
+        }
     }
 
     fn without_taxes(id: u8) -> Shop {
@@ -93,6 +112,7 @@ impl Shop {
             labels: BTreeMap::new(),
             staff: Vec::new(),
             shipments: Vec::new(),
+            has_terms: false,
         }
     }
 
@@ -235,6 +255,12 @@ impl Shop {
                 Some(*thing),
                 "the shipment of {id}"
             );
+
+            let tax = self
+                .view()
+                .tax(&self.scan(&id.exact_code()).unwrap().tax)
+                .unwrap();
+            assert_ne!(tax.name, "Food", "the tax on the shipment of {id}");
         }
         for barcode in BARCODES.map(|it| ItemCode::parse(it).unwrap()) {
             let own = self
@@ -255,6 +281,23 @@ impl Shop {
                 "label {label} in {}",
                 self.id()
             );
+
+            if self.has_terms {
+                let sold = sold.unwrap();
+                let terms = (
+                    sold.age_min.is_some(),
+                    sold.deposit.is_some(),
+                    view.tax(&sold.tax).unwrap().name,
+                );
+                let is_liquor = is_liquor(*thing);
+                let tax = if is_liquor { "Liquor" } else { "Sales tax" };
+                assert_eq!(
+                    terms,
+                    (is_liquor, is_liquor, tax.to_owned()),
+                    "label {label} in {}",
+                    self.id()
+                );
+            }
         }
         for (number, pin) in &self.staff {
             assert!(
@@ -303,6 +346,7 @@ impl Run {
         match self.rng.usize(..5) {
             known if known < BARCODES.len() => (known, BARCODES[known]),
             2 => (self.next_thing, IN_STORE_CODE),
+            3 if self.shops[0].has_terms => (LOOSE_THING, ""),
             _ => (self.next_thing, ""),
         }
     }
@@ -359,9 +403,14 @@ impl Run {
             return;
         }
 
+        let suffix = if thing == LOOSE_THING {
+            ""
+        } else {
+            " of the chain"
+        };
         let created = self
             .publish(format!(
-                "item_id,description,price,gtin\n{number},Thing {thing} of the chain,2.00,{code}"
+                "item_id,description,price,gtin\n{number},Thing {thing}{suffix},2.00,{code}"
             ))
             .await;
         self.published.extend(created.map(|_| (number, thing)));
@@ -443,8 +492,16 @@ impl Run {
         let shop = &mut self.shops[index];
         match action {
             0..3 if shop.scan(number).is_none() && shop.scan(code).is_none() => {
+                let [columns, cells] = if shop.has_terms && is_liquor(thing) {
+                    [
+                        ",age_min,deposit,tax".to_owned(),
+                        format!(",21,0.10,{}", shop.special_taxes()[0]),
+                    ]
+                } else {
+                    Default::default()
+                };
                 shop.import(
-                    &format!("item_id,description,price,gtin\n{number},Thing {thing},1.00,{code}"),
+                    &format!("item_id,description,price,gtin{columns}\n{number},Thing {thing},1.00,{code}{cells}"),
                     now_ms,
                 );
                 shop.labels.extend(
@@ -507,6 +564,38 @@ impl Run {
         self.check();
     }
 
+    /// Lets a store change the price of one of its items, or archive it.
+    fn edit_item(&mut self) {
+        self.now_ms += 1000;
+        let index = self.rng.usize(..3);
+        let shop = &mut self.shops[index];
+        let on_sale = shop.items().into_iter().filter(|it| !it.archived);
+        let Some(item) = self.rng.choice(Vec::from_iter(on_sale)) else {
+            return;
+        };
+        let code = item.id.exact_code();
+
+        if self.rng.u8(..6) == 0 {
+            self.trace.push(format!("store {index} archives {code}"));
+            shop.labels.retain(|_, thing| *thing != thing_of(&item));
+            shop.import(&format!("item_id,archived\n{code},yes"), self.now_ms);
+            return;
+        }
+
+        let price = self.rng.choice(["1.00", "1.20", "2.00", "9.00"]).unwrap();
+        self.trace
+            .push(format!("store {index} sells {code} for {price}"));
+        let pending = |shop: &Shop| {
+            shop.view()
+                .merge_duplicates("")
+                .unwrap()
+                .map(|it| it.writes.len())
+        };
+        let before = pending(shop);
+        shop.import(&format!("item_id,price\n{code},{price}"), self.now_ms);
+        assert_eq!(pending(shop), before, "a price has merged two items");
+    }
+
     fn check(&mut self) {
         for shop in &self.shops {
             shop.check();
@@ -557,6 +646,9 @@ async fn with_chain(seed: u64, test: impl AsyncFnOnce(&mut Run)) {
 async fn run_sequence(run: &mut Run) {
     for _ in 0..STEPS {
         run.step().await;
+        if run.shops[0].has_terms && run.rng.u8(..3) == 0 {
+            run.edit_item();
+        }
     }
 
     for shop in run.shops.iter_mut().filter(|it| it.is_enrolled) {
@@ -583,6 +675,22 @@ async fn run_sequence(run: &mut Run) {
     run.check();
 }
 
+/// Like [`run_sequence`], in stores whose items also have taxes, age limits and deposits, change their prices and are
+/// archived.
+async fn run_sequence_with_terms(run: &mut Run) {
+    for shop in &mut run.shops {
+        let [liquor, food] = shop.special_taxes();
+        let rate = shop.tax_percent;
+        shop.import(
+            &format!("tax_id,name,rate\n{liquor},Liquor,1{rate}\n{food},Food,2"),
+            run.now_ms,
+        );
+        shop.has_terms = true;
+    }
+
+    run_sequence(run).await;
+}
+
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn no_two_things_become_one_and_nobody_is_locked_out() {
@@ -591,7 +699,7 @@ async fn no_two_things_become_one_and_nobody_is_locked_out() {
 
     let mut failed = Vec::new();
     for seed in first..first + setting("LANEMESH_PUBLISHING_RUNS", RUNS_DEFAULT) {
-        if AssertUnwindSafe(Box::pin(with_chain(seed, run_sequence)))
+        if AssertUnwindSafe(Box::pin(with_chain(seed, run_sequence_with_terms)))
             .catch_unwind()
             .await
             .is_err()
