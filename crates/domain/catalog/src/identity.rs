@@ -228,7 +228,9 @@ impl dyn Reference + '_ {
             .current_item(&text.as_str().into())
             .or_else(|| self.current_item(&self.other_stores_item(text)?))
         else {
-            return self.current_item(&holder(code)?).or(own_item);
+            return holder(code)
+                .and_then(|id| self.current_item(&id))
+                .or(own_item);
         };
 
         let plu = ItemCode::parse_plu(text).ok();
