@@ -118,47 +118,13 @@ impl request::decisions::Handler for Decisions {
         code: String,
         is_confirmed: bool,
     ) -> Answer<EnrollReply> {
-        let core = &self.store.core;
-        // Do not spend the code if its result cannot be committed.
-        if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
-            return Err(self.store.try_later(ProposeFailure::NoQuorum));
-        }
-
-        let current = core
-            .replica
-            .refresh_head_office()
-            .map(|target| target.enrollment);
-        let settings = self.store.settings()?;
-        let attempt = EnrollAttempt {
-            code: code.trim(),
-            current: current.as_ref().map(|current| current.address.as_str()),
-            profile: HqStoreProfile {
-                store: core.identity.store,
-                currency: settings.currency.to_string(),
-                time_zone: settings.time_zone.clone(),
-                lanes: lane_keys(core.replica.lanes()?),
-            },
-            has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
-        };
-
-        let address = self.hq_connector.enroll(attempt).await;
-        let address = address.map_err(|error| self.enrollment_problem(&error))?;
+        let (address, current) = self.redeem(&code).await?;
 
         if current.is_none() {
             let review = self.review_joining(&address).await?;
             let differences = review.differences();
             if !is_confirmed && !differences.is_empty() {
-                // The manager may never confirm. If this fails, head office merely goes on listing the store.
-                let cancel = async {
-                    self.hq_connector
-                        .connect(&address)?
-                        .cancel_enrollment(core.identity.store)
-                        .await
-                };
-                if let Err(error) = cancel.await {
-                    tracing::warn!(%error, "cannot cancel an unconfirmed enrollment");
-                }
-
+                self.cancel_enrollment(&address).await;
                 return Ok(EnrollReply::Question(
                     differences.into_iter().map(admin::Question).collect(),
                 ));
@@ -167,7 +133,7 @@ impl request::decisions::Handler for Decisions {
                 .keep_on_joining(
                     caller.actor(),
                     review.kept_taxes(),
-                    review.moved_promotions(core.identity.store),
+                    review.moved_promotions(self.store.core.identity.store),
                 )
                 .await?;
         }
@@ -527,6 +493,52 @@ impl Decisions {
         match error {
             EnrollError::Link(HqLinkError::Unreachable(_)) => LaneProblem::unavailable(message),
             _ => LaneProblem::invalid(message),
+        }
+    }
+
+    /// Presents a code to its head office. Returns that one's address, and the store's enrollment so far.
+    async fn redeem(&self, code: &str) -> Answer<(String, Option<StoreEnrollment>)> {
+        let core = &self.store.core;
+        // Do not spend the code if its result cannot be committed.
+        if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
+            return Err(self.store.try_later(ProposeFailure::NoQuorum));
+        }
+
+        let current = core
+            .replica
+            .refresh_head_office()
+            .map(|target| target.enrollment);
+        let settings = self.store.settings()?;
+        let attempt = EnrollAttempt {
+            code: code.trim(),
+            current: current.as_ref().map(|current| current.address.as_str()),
+            profile: HqStoreProfile {
+                store: core.identity.store,
+                currency: settings.currency.to_string(),
+                time_zone: settings.time_zone.clone(),
+                lanes: lane_keys(core.replica.lanes()?),
+            },
+            has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
+        };
+
+        let address = self.hq_connector.enroll(attempt).await;
+        let address = address.map_err(|error| self.enrollment_problem(&error))?;
+        Ok((address, current))
+    }
+
+    /// Takes back an enrollment that a manager may never confirm. If this fails, head office merely goes on listing
+    /// the store.
+    async fn cancel_enrollment(&self, address: &str) {
+        let store = self.store.core.identity.store;
+        let cancel = async {
+            self.hq_connector
+                .connect(address)?
+                .cancel_enrollment(store)
+                .await
+        };
+
+        if let Err(error) = cancel.await {
+            tracing::warn!(%error, "cannot cancel an unconfirmed enrollment");
         }
     }
 
