@@ -192,7 +192,6 @@ fn an_owner_moves_in_and_joins_a_chain() {
     browser.open(&lane_link(lane));
     browser.open("/lanes/head-office");
     browser.submit(&[("Enrollment code", &code)], "Connect");
-    approve(&browser, lane, &[]);
     browser.expect("the chain's London gin (22.00)");
     block_on(expect_price(lane, BARCODE, Some(2000)));
     browser.click("Join the chain");

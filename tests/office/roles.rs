@@ -99,6 +99,7 @@ const GRANTS: [Grant; 4] = [
             W devices {"request":"show"}
             W print-recovery-key
             WAB invite
+            B preview-enrollment {"code":"hq1-"}
             WAB enroll {"code":"hq1-","is_confirmed":false}
             WB remove-sample-data
             B undo {"change":"x"}

@@ -1,6 +1,6 @@
 //! The page on which a store joins a chain, or follows its head office to a new address.
 
-use api::{EnrollReply, request};
+use api::request;
 use maud::html;
 use office::form::{self, field};
 use office::widgets::Tint;
@@ -18,7 +18,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         "/lanes/head-office",
         Permit::Manage,
         page,
-        enroll,
+        submit,
     )]
 }
 
@@ -37,29 +37,44 @@ fn page(cx: &Cx) -> PageResult {
     cx.form_page("lanes-head-office", fields)
 }
 
-/// Head office can publish managers, so each step needs approval at a register.
-fn enroll(cx: &Cx) -> PageResult {
+fn submit(cx: &Cx) -> PageResult {
     let Some(code) = cx.read_text("code", CODE_CHARS_MAX) else {
         return page(cx);
     };
 
+    if cx.has(JOIN) || lane_office(cx).view()?.status.hq.address.is_some() {
+        enroll(cx, code)
+    } else {
+        review(cx, code)
+    }
+}
+
+fn review(cx: &Cx, code: String) -> PageResult {
+    let request = request::PreviewEnrollment { code: code.clone() };
+    let Some(differences) = cx.attempt("code", lane_office(cx).ask(cx, request))? else {
+        return page(cx);
+    };
+
+    let fields = html! {
+        @for difference in &differences { (cx.notice(Tint::Warn, difference.localize(cx.locale))) }
+        @if differences.is_empty() { p { (t!(cx, "enrollment-no-differences")) } }
+        (form::hidden("code", &code))
+        (form::hidden(JOIN, "yes"))
+        (form::buttons(cx, "enrollment-join", "/lanes"))
+    };
+    cx.form_page("enrollment-review", fields)
+}
+
+/// Head office can publish managers, so this needs approval at a register.
+fn enroll(cx: &Cx, code: String) -> PageResult {
     let request = request::Enroll {
-        code: code.clone(),
-        is_confirmed: cx.has(JOIN),
+        code,
+        is_confirmed: true,
     };
     let sent = change_members(cx, request, t!(cx, "enrollment-ask"));
 
-    match cx.attempt("code", sent)?.flatten() {
-        Some(EnrollReply::Enrolled(_)) => cx.done("/lanes", "enrollment-done"),
-        Some(EnrollReply::Question(differences)) => {
-            let review = html! {
-                @for difference in &differences { (cx.notice(Tint::Warn, difference.localize(cx.locale))) }
-                (form::hidden("code", &code))
-                (form::hidden(JOIN, "yes"))
-                (form::buttons(cx, "enrollment-join", "/lanes"))
-            };
-            cx.form_page("enrollment-review", review)
-        }
-        None => page(cx),
+    if cx.attempt("code", sent)?.is_none() {
+        return page(cx);
     }
+    cx.done("/lanes", "enrollment-done")
 }

@@ -101,6 +101,7 @@ enrollment-connect = Verbinden
 enrollment-done = Die Filiale ist mit der Zentrale verbunden.
 enrollment-intro = Um einer Kette beizutreten, bitten Sie deren Zentrale um einen Anmeldecode, und fügen Sie ihn hier ein. Ändert der Beitritt etwas in dieser Filiale, sehen Sie das vorher.
 enrollment-join = Der Kette beitreten
+enrollment-no-differences = Die Artikel und das Personal der Kette kommen hinzu. Nichts Eigenes wird ersetzt.
 enrollment-review = Das ändert sich mit dem Beitritt
 
 receipts-emailing = Der Beleg wird gesendet, sobald der Mailserver erreichbar ist.

@@ -101,6 +101,7 @@ enrollment-connect = Connect
 enrollment-done = The store is connected to head office.
 enrollment-intro = To join a chain, ask its head office for an enrollment code and paste it here. If joining would change anything in this store, you see that first.
 enrollment-join = Join the chain
+enrollment-no-differences = The chain’s items and staff are added. Nothing of your own is replaced.
 enrollment-review = Joining the chain changes this
 
 receipts-emailing = The receipt will be emailed as soon as the mail server can be reached.

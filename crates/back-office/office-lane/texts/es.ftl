@@ -101,6 +101,7 @@ enrollment-connect = Conectar
 enrollment-done = La tienda está conectada a la central.
 enrollment-intro = Para unirse a una cadena, pida un código de alta a su central y péguelo aquí. Si unirse cambia algo en esta tienda, lo verá antes.
 enrollment-join = Unirse a la cadena
+enrollment-no-differences = Se añaden los artículos y el personal de la cadena. No se sustituye nada suyo.
 enrollment-review = Unirse a la cadena cambia esto
 
 receipts-emailing = El recibo se enviará en cuanto el servidor de correo esté disponible.

@@ -101,6 +101,7 @@ enrollment-connect = Connecter
 enrollment-done = Le magasin est connecté au siège.
 enrollment-intro = Pour rejoindre une enseigne, demandez un code d’inscription à son siège et collez-le ici. Si cela change quelque chose dans ce magasin, vous le verrez d’abord.
 enrollment-join = Rejoindre l’enseigne
+enrollment-no-differences = Les articles et le personnel de l’enseigne sont ajoutés. Rien de ce qui est à vous n’est remplacé.
 enrollment-review = Rejoindre l’enseigne change ceci
 
 receipts-emailing = Le ticket sera envoyé dès que le serveur de messagerie sera joignable.

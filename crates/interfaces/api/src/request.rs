@@ -190,6 +190,8 @@ declare::requests! {
         /// manager's PIN or badge, whoever is signed in.
         fn continue_without: ContinueWithoutLanes { employee: EmployeeId, pin: Pin } -> Vec<u32>,
             Public, [Window, Api];
+        /// Says what joining the chain that issued this code would change. Nothing does for a store that is in one.
+        fn preview_enrollment: PreviewEnrollment { code: String } -> Vec<admin::Question>, Manage, [Page];
         /// Enrolls the store with the head office that issued this code, unless that needs to be confirmed first.
         fn enroll: Enroll { code: String, is_confirmed: bool } -> crate::EnrollReply, Manage, [Window, Api, ApprovedForm];
         /// Records a decision on an exception, which needs a quorum. `accept_published` applies head office's

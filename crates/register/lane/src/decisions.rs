@@ -110,6 +110,23 @@ impl request::decisions::Handler for Decisions {
         self.continue_without_absent_lanes(&author).await
     }
 
+    async fn preview_enrollment(&self, _: &Caller, code: String) -> Answer<Vec<admin::Question>> {
+        // Redeeming a code for an enrolled store would replace its keys.
+        if self.store.core.replica.refresh_head_office().is_some() {
+            return Ok(Vec::new());
+        }
+
+        let (address, _) = self.redeem(&code).await?;
+        let review = self.review_joining(&address).await;
+        self.cancel_enrollment(&address).await;
+
+        Ok(review?
+            .differences()
+            .into_iter()
+            .map(admin::Question)
+            .collect())
+    }
+
     /// `code` may also be the new URL of the store's head office. All lanes start syncing within a second. No
     /// program's token is sufficient, because head office can publish managers.
     async fn enroll(
