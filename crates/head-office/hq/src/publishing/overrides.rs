@@ -11,16 +11,15 @@ use itertools::Itertools;
 use super::plan::held;
 use super::slots::{ScopedWrite, Standing};
 use super::state::ScopeState;
-use crate::{PublishScope, Result};
+use crate::Result;
 
 /// The fields of an item that decide what a customer pays, and who may buy it.
 const TERMS: [&str; 4] = [Record::PRICE, "tax", "age_min", "deposit"];
 /// The number of the stores' own records that are examined. Any others get one general question.
 const EXAMINED_MAX: usize = 5000;
 
-/// Returns the fields of a write that a store has had no reason to expect. Overruling a store's price for a published
-/// item is the purpose of a new price, and repeating any value is meant to overrule too.
-fn surprising_fields(new: &ScopedWrite, standing: &Standing, zone: &str) -> Vec<&'static str> {
+/// Returns the fields to which a write gives a new value. Repeating a value is meant to overrule the stores.
+fn new_fields(new: &ScopedWrite, standing: &Standing, zone: &str) -> Vec<&'static str> {
     let earlier = standing.get(&new.key).map_or(&[][..], Vec::as_slice);
     let fields: &[&str] = match new.key.0 {
         RecordSection::Items => &TERMS,
@@ -28,18 +27,23 @@ fn surprising_fields(new: &ScopedWrite, standing: &Standing, zone: &str) -> Vec<
         _ => &[],
     };
 
-    let is_surprising = |field: &&str| match held(earlier, &new.scope, field, &new.write, zone) {
-        Some(old) => *field != Record::PRICE && !old.agrees(&new.record, field),
-        None => {
-            *field != Record::PRICE
-                || held(earlier, &PublishScope::Chain, field, &new.write, zone).is_none()
-        }
+    let is_new = |field: &&str| {
+        let old = held(earlier, &new.scope, field, &new.write, zone);
+        new.record.states(field) && old.is_none_or(|old| !old.agrees(&new.record, field))
     };
-    let stated = fields
-        .iter()
-        .copied()
-        .filter(|field| new.record.states(field));
-    stated.filter(is_surprising).collect()
+    fields.iter().copied().filter(is_new).collect()
+}
+
+/// Returns how far a value falls. The question names the largest fall in each field.
+fn fall(field: &str, old: &Record, new: &Record) -> i64 {
+    let value = |record: &Record| match (record, field) {
+        (Record::Item(item), Record::PRICE) => item.price.minor(),
+        (Record::Item(item), "age_min") => item.age_min.map_or(0, i64::from),
+        (Record::Item(item), "deposit") => item.deposit.map_or(0, money::Money::minor),
+        (Record::Tax(tax), _) => tax.rate.millionths(),
+        _ => 0,
+    };
+    value(old).saturating_sub(value(new))
 }
 
 fn describe(record: &Record, store: &ScopeState<'_>) -> [String; 2] {
@@ -65,16 +69,16 @@ pub(super) fn review(
         return Ok(Vec::new());
     }
 
-    let mut surprising = BTreeMap::new();
+    let mut changed = BTreeMap::new();
     for write in writes.iter().filter(|it| it.is_set()) {
-        let fields = surprising_fields(write, standing, &state.settings.time_zone);
+        let fields = new_fields(write, standing, &state.settings.time_zone);
         if !fields.is_empty() {
-            surprising.insert(&write.key, (write, fields));
+            changed.insert(&write.key, (write, fields));
         }
     }
 
-    let mut replaced = Vec::new();
-    let writers = state.writers_of(&surprising.keys().copied().collect_vec())?;
+    let mut replaced = BTreeMap::<_, Vec<_>>::new();
+    let writers = state.writers_of(&changed.keys().copied().collect_vec())?;
     let unexamined = writers.len().saturating_sub(EXAMINED_MAX);
     for (id, keys) in &writers
         .into_iter()
@@ -85,7 +89,7 @@ pub(super) fn review(
         let settings = &store.settings;
 
         for (_, key) in keys {
-            let (write, fields) = &surprising[&key];
+            let (write, fields) = &changed[&key];
             let at_ms = write.write.in_zone(&settings.time_zone).ms;
 
             let mut slots = store.slots(&key)?;
@@ -97,33 +101,46 @@ pub(super) fn review(
             let old = slots.resolve(settings, at_ms);
             slots.published.push((*write).clone());
 
-            if let Some((old, new)) = old.zip(slots.resolve(settings, at_ms))
-                && own
-                    .iter()
-                    .any(|field| old.field_value(field) != new.field_value(field))
+            let Some((old, mut new)) = old.zip(slots.resolve(settings, at_ms)) else {
+                continue;
+            };
+            if let (Record::Item(old), Record::Item(new)) = (&old, &mut new)
+                && new.tax == old.tax.of_store(&id.mark())
             {
-                let [name, old] = describe(&old, &store);
-                let [_, new] = describe(&new, &store);
-                if old != new {
-                    replaced.push([store.stores[0].name.clone(), name, old, new]);
+                new.tax.clone_from(&old.tax);
+            }
+
+            let [name, before] = describe(&old, &store);
+            let [_, after] = describe(&new, &store);
+            for field in own {
+                if before != after && old.field_value(field) != new.field_value(field) {
+                    let example =
+                        [&store.stores[0].name, &name, &before, &after].map(String::clone);
+                    replaced
+                        .entry(*field)
+                        .or_default()
+                        .push((fall(field, &old, &new), example));
                 }
             }
         }
         store.check()?;
     }
 
-    let count = replaced.len();
-    let found = replaced.first().map(|[store, name, old, new]| {
-        i18n::admin::ReplacesOwnValues {
-            count,
-            store,
-            name,
-            old,
-            new,
-        }
-        .note()
+    let found = replaced.values().filter_map(|all| {
+        let (_, [store, name, old, new]) = all.iter().rev().max_by_key(|(fall, _)| *fall)?;
+        let count = all.len();
+        Some(
+            i18n::admin::ReplacesOwnValues {
+                count,
+                store,
+                name,
+                old,
+                new,
+            }
+            .note(),
+        )
     });
     let rest =
         (unexamined > 0).then(|| i18n::admin::MayReplaceOwnValues { count: unexamined }.note());
-    Ok(found.into_iter().chain(rest).map(Question).collect())
+    Ok(found.dedup().chain(rest).map(Question).collect())
 }

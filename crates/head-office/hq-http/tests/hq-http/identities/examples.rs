@@ -690,7 +690,7 @@ async fn replacing_a_value_that_a_store_has_chosen_is_questioned() {
             ),
             (
                 "tax_id,rate\nstandard,9.5",
-                "Sales tax goes from 5% to 9.5%",
+                "Sales tax goes from 7% to 9.5%",
             ),
         ] {
             let number = run.publish(file.to_owned()).await;
@@ -975,6 +975,36 @@ async fn a_rate_that_reaches_only_some_of_a_stores_items_is_questioned() {
                 "{}",
                 run.questions
             );
+        }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_largest_fall_in_a_stores_own_price_and_age_limit_is_named() {
+    with_chain(0, async |run| {
+        let [first, second] = BARCODES;
+        let rows = format!("1,Thing 0,3.00,{first},\n2,Thing 1,3.00,{second},21");
+        run.shops[1].import(&format!("{HEADER},age_min\n{rows}"), run.now_ms);
+        run.start_with("7,Thing 5,1.00,").await;
+        run.publish(format!(
+            "{HEADER}\n8,Thing 0,3.00,{first}\n9,Thing 1,3.00,{second}"
+        ))
+        .await;
+        run.sync_all().await;
+        run.shops[1].import("item_id,price\n8,3.10\n9,3.99", run.now_ms);
+        run.sync_all().await;
+
+        for (file, words) in [
+            ("item_id,price\n8,3.20\n9,3.20", "Thing 1 goes from 3.99"),
+            (
+                "item_id,age_min\n8,18\n9,18",
+                "21+) to 3.20 (Sales tax 6%, 18+)",
+            ),
+        ] {
+            run.publish(file.to_owned()).await;
+            assert!(run.questions.contains(words), "{}", run.questions);
+            run.sync_all().await;
         }
     })
     .await;
