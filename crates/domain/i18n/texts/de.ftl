@@ -847,6 +847,7 @@ exception-unknown-sign-ins = Am { $day } wurden { $count }-mal unbekannte Person
 exception-code-moved = Der Code { $code } gehörte zu Artikel { $before } und gehört jetzt zu Artikel { $item }. Ist das falsch, Artikel { $item } einen anderen Code geben.
 exception-item-merged = { $ours } ({ $our_price }) ist derselbe Artikel wie { $theirs } ({ $their_price }) aus der Zentrale und wird samt Bestand dadurch ersetzt.
 exception-code-kept = Hier steht { $code } weiterhin für { $ours } und nicht für { $theirs } aus der Zentrale. Verkaufen Sie diesen Artikel über den Namen oder etikettieren Sie ihn neu.
+exception-age-lowered = Die Zentrale hat das Mindestalter für { $name } gesenkt oder entfernt. Es lag bei { $years }. Verlangt das Gesetz hier dieses Alter, setzen Sie es erneut.
 exception-label-taken = { $theirs } kam aus einer anderen Filiale mit der Nummer { $code }, unter der hier { $ours } verkauft wird. Verkaufen Sie den Artikel über seinen Namen, oder etikettieren Sie ihn neu.
 exception-tax-arrived = { $name } kam aus einer anderen Filiale mit deren Steuer, { $tax } ({ $rate }). Gilt hier ein anderer Satz, ändern Sie ihn unter Steuern.
 exception-customer-erased = Kunde { $customer } wurde nach der Löschung geändert. Die Änderung wird nicht behalten. Ist es wieder ein Kunde, neu anlegen.

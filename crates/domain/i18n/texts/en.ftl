@@ -875,6 +875,7 @@ exception-unknown-sign-ins = Unknown employee IDs or badges were tried { $count 
 exception-code-moved = The code { $code } belonged to item { $before } and now belongs to item { $item }. If that is wrong, give item { $item } another code.
 exception-item-merged = { $ours } ({ $our_price }) is the same item as the chain's { $theirs } ({ $their_price }), which takes its place and its stock.
 exception-code-kept = Here { $code } still sells { $ours }, and not the chain's { $theirs }. Sell that one by its name, or give it another label.
+exception-age-lowered = Head office has lowered or removed the minimum age of { $name }, which was { $years }. If the law here requires that age, set it again.
 exception-label-taken = { $theirs } has come from another store with the number { $code }, which sells { $ours } here. Sell it by its name, or give it another label.
 exception-tax-arrived = { $name } has come from another store with that store’s tax, { $tax } ({ $rate }). If another rate is due here, change it under Taxes.
 exception-customer-erased = Customer { $customer } was edited after being deleted. The edit was discarded. If they are a customer again, add them again.

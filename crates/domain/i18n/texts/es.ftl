@@ -847,6 +847,7 @@ exception-unknown-sign-ins = Se probaron números o credenciales desconocidos { 
 exception-code-moved = El código { $code } era del artículo { $before } y ahora es del artículo { $item }. Si es un error, dé otro código al artículo { $item }.
 exception-item-merged = { $ours } ({ $our_price }) es el mismo artículo que { $theirs } ({ $their_price }) de la cadena, que lo sustituye y recibe sus existencias.
 exception-code-kept = Aquí { $code } sigue vendiendo { $ours }, y no { $theirs } de la cadena. Venda ese artículo por su nombre o póngale otra etiqueta.
+exception-age-lowered = La central ha bajado o quitado la edad mínima de { $name }, que era de { $years }. Si la ley exige aquí esa edad, vuelva a fijarla.
 exception-label-taken = { $theirs } llegó de otra tienda con el número { $code }, que aquí vende { $ours }. Véndalo por su nombre o póngale otra etiqueta.
 exception-tax-arrived = { $name } llegó de otra tienda con el impuesto de esa tienda, { $tax } ({ $rate }). Si aquí corresponde otro tipo, cámbielo en Impuestos.
 exception-customer-erased = El cliente { $customer } se cambió después de haberlo borrado. El cambio no se conserva. Si vuelve a ser cliente, dele de alta otra vez.

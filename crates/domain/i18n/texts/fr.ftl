@@ -847,6 +847,7 @@ exception-unknown-sign-ins = Des numéros ou badges inconnus ont été essayés 
 exception-code-moved = Le code { $code } était celui de l'article { $before } et est maintenant celui de l'article { $item }. Si c'est une erreur, donnez un autre code à l'article { $item }.
 exception-item-merged = { $ours } ({ $our_price }) est le même article que { $theirs } ({ $their_price }) de l’enseigne, qui le remplace et reprend son stock.
 exception-code-kept = Ici, { $code } vend toujours { $ours }, et non { $theirs } de l’enseigne. Vendez cet article par son nom ou changez son étiquette.
+exception-age-lowered = Le siège a abaissé ou supprimé l’âge minimum de { $name }, qui était de { $years }. Si la loi exige cet âge ici, rétablissez-le.
 exception-label-taken = { $theirs } vient d’un autre magasin avec le numéro { $code }, qui vend ici { $ours }. Vendez-le par son nom, ou changez son étiquette.
 exception-tax-arrived = { $name } vient d’un autre magasin avec la taxe de celui-ci, { $tax } ({ $rate }). Si un autre taux s’applique ici, modifiez-le sous Taxes.
 exception-customer-erased = Le client { $customer } a été modifié après son effacement. La modification n'est pas conservée. S'il est de nouveau client, créez-le à nouveau.

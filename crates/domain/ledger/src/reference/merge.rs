@@ -326,7 +326,7 @@ impl Rules<'_> {
         changes: &[&RecordChange],
     ) -> Result<Vec<Conflict>> {
         let mut conflicts = Vec::new();
-        let mut counterparts = Vec::new();
+        let mut notices = Vec::new();
         let mut new_items = 0;
         let mut new_taxes = BTreeMap::new();
         let mut settings = self.view().settings();
@@ -363,7 +363,22 @@ impl Rules<'_> {
                 let is_passed_on = matches!(source, ChangeSource::Publication { .. })
                     && change.published.is_none();
                 if is_passed_on && old.is_none() && !item.archived {
-                    counterparts.extend(store.describe_arrival(item, new_taxes.remove(&item.tax)));
+                    notices.extend(store.describe_arrival(item, new_taxes.remove(&item.tax)));
+                }
+
+                // Head office does not know the law in each store, and may not know the store's latest items.
+                if let (Some(Record::Item(old)), Some(_)) = (&old, &change.published)
+                    && let Some(years) = old
+                        .age_min
+                        .filter(|_| item.age_min < old.age_min && !item.archived)
+                {
+                    notices.push(
+                        exception::AgeLowered {
+                            name: &item.description,
+                            years,
+                        }
+                        .note(),
+                    );
                 }
 
                 let has_new_codes =
@@ -373,7 +388,7 @@ impl Rules<'_> {
                     let is_news = |it: &Counterpart| {
                         !is_first_publication || matches!(it, Counterpart::Namesake { .. })
                     };
-                    counterparts.extend(
+                    notices.extend(
                         store
                             .counterparts(item)?
                             .into_iter()
@@ -404,7 +419,7 @@ impl Rules<'_> {
             }
         }
 
-        if let Some(message) = summarize(counterparts.into_iter()) {
+        if let Some(message) = summarize(notices.into_iter()) {
             self.raise_for_store(ExceptionKind::CodeMoved, message)?;
         }
 

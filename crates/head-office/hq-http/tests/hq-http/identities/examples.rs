@@ -1006,6 +1006,8 @@ async fn the_largest_fall_in_a_stores_own_price_and_age_limit_is_named() {
             assert!(run.questions.contains(words), "{}", run.questions);
             run.sync_all().await;
         }
+
+        assert!(run.shops[1].exceptions().contains("Thing 1, which was 21"));
     })
     .await;
 }
