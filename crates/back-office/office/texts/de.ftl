@@ -227,6 +227,7 @@ items-bulk-partial = Ausgelassene Artikel, bei denen nur ein Wortteil zur Suche 
 items-bulk-average-before = Durchschnitt vorher
 items-bulk-average-after = Durchschnitt nachher
 items-bulk-skipped = Ausgelassene Artikel: { $count }. Geschenkkarten, Pfand, freie Preise, Cent-Bruchteile und zu niedrige Preise bleiben unverändert.
+items-bulk-stale = Diese Artikel haben sich seit der Vorschau geändert, daher wurde nichts weiter gespeichert. Prüfen Sie die neue Vorschau.
 items-bulk-tax = Steuer ändern
 items-by-lot = Bestand nach Charge führen
 items-cancel-change =

@@ -227,6 +227,7 @@ items-bulk-partial = Items left out because only part of a word matches the sear
 items-bulk-average-before = Average before
 items-bulk-average-after = Average after
 items-bulk-skipped = Items left out: { $count }. Gift cards, deposits, open or fractional prices, and prices that would be too low do not change.
+items-bulk-stale = These items have changed since the preview, so nothing more was saved. Check the new preview.
 items-bulk-tax = Change the tax
 items-by-lot = Track stock by lot
 items-cancel-change =

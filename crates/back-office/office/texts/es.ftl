@@ -227,6 +227,7 @@ items-bulk-partial = Artículos omitidos porque solo parte de una palabra coinci
 items-bulk-average-before = Media antes
 items-bulk-average-after = Media después
 items-bulk-skipped = Artículos excluidos: { $count }. No cambian las tarjetas regalo, los envases ni los precios libres, fraccionarios o demasiado bajos.
+items-bulk-stale = Estos artículos han cambiado desde la vista previa, así que no se guardó nada más. Revise la nueva vista previa.
 items-bulk-tax = Cambiar el impuesto
 items-by-lot = Controlar el stock por lote
 items-cancel-change =

@@ -227,6 +227,7 @@ items-bulk-partial = Articles ignorés, car seule une partie d’un mot correspo
 items-bulk-average-before = Moyenne avant
 items-bulk-average-after = Moyenne après
 items-bulk-skipped = Articles exclus : { $count }. Les cartes cadeaux, les consignes et les prix libres, fractionnaires ou trop bas ne changent pas.
+items-bulk-stale = Ces articles ont changé depuis l’aperçu. Rien de plus n’a donc été enregistré. Vérifiez le nouvel aperçu.
 items-bulk-tax = Changer la taxe
 items-by-lot = Suivre le stock par lot
 items-cancel-change =

@@ -34,6 +34,8 @@ const ACTIONS: [(&str, &str); 11] = [
 const SALE_ITEMS_MAX: usize = 5000;
 /// The last digits that a price can be given.
 const ENDINGS: [&str; 6] = ["9", "0", "99", "95", "50", "00"];
+/// The field that identifies the preview whose button was pressed.
+const SHOWN: &str = "shown";
 
 enum BulkChange {
     /// Multiplies prices by a number of millionths, and then adds an amount.
@@ -164,6 +166,16 @@ fn new_price(old: i64, factor: i64, minor: i64, ending: &str) -> Option<i64> {
     i64::try_from(new).ok().filter(|new| *new > 0 && exact > 0)
 }
 
+/// Identifies the items and prices of a preview, so that a percentage is not applied to prices that have changed since.
+fn digest(changed: &[(&ListedItem, Item)]) -> String {
+    let mut hasher = blake3::Hasher::new();
+    for (_, item) in changed.iter().sorted_by_key(|(_, item)| &item.id) {
+        hasher.update(format!("{} {}\n", item.id.0, item.price).as_bytes());
+    }
+
+    hasher.finalize().to_hex().to_string()
+}
+
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let ids = BTreeSet::from_iter(cx.params("id"));
@@ -198,6 +210,11 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         }
 
         changed.retain(|(row, new)| *row.item != *new);
+        let shown = digest(&changed);
+        if cx.is_post && cx.has(SHOWN) && cx.param(SHOWN) != shown {
+            cx.reject("", "items-bulk-stale");
+        }
+
         let count = changed.len();
         let new = changed.iter().map(|(_, new)| Record::Item(new.clone()));
         if is_sale && cx.is_post {
@@ -232,7 +249,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         }
 
         let buttons = form::buttons(cx, t!(cx, "items-bulk-apply", count = count), "");
-        let apply = form::post_here(cx, buttons);
+        let apply = form::post_here(cx, html! { (form::hidden(SHOWN, &shown)) (buttons) });
         preview = html! {
             @if skipped > 0 { (cx.notice(Tint::Warn, t!(cx, "items-bulk-skipped", count = skipped))) }
             @if is_sale && is_for_whole_departments(cx) {
