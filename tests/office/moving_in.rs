@@ -194,7 +194,9 @@ fn an_owner_moves_in_and_joins_a_chain() {
     browser.submit(&[("Enrollment code", &code)], "Connect");
     browser.expect("the chain's London gin (22.00)");
     block_on(expect_price(lane, BARCODE, Some(2000)));
-    browser.click("Join the chain");
+    browser
+        .click("Join the chain")
+        .expect("prices and staff: http");
     approve(&browser, lane, &[]);
     browser.expect("connected to head office");
 

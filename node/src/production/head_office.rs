@@ -23,6 +23,11 @@ impl HqConnector for HttpHqConnector {
         Ok(Arc::new(HttpHqLink::new(&address, &self.0.to_bytes())?))
     }
 
+    fn url_in(&self, code: &str) -> Option<String> {
+        let code: EnrollmentCode = code.parse().ok()?;
+        Some(code.address().url().to_owned())
+    }
+
     async fn enroll(&self, attempt: EnrollAttempt<'_>) -> Result<String, EnrollError> {
         let is_url = attempt.code.starts_with("http://") || attempt.code.starts_with("https://");
         let (address, code) = match attempt.current {

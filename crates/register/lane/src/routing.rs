@@ -27,14 +27,25 @@ impl Lane {
 
             let submission = async {
                 if access.allows(Sender::ApprovedForm) {
+                    let summary = self.summary_of(&query, &form.summary);
                     self.access
-                        .require_office_approval(form, &form.summary, &query)?;
+                        .require_office_approval(form, &summary, &query)?;
                 }
                 self.serve(&caller, query).await
             };
             let reply = self.access.once(form, submission).await?;
             reply.ok_or(LaneProblem::Repeated)
         })
+    }
+
+    /// Returns the sentence that a manager approves. It names a head office, which a code does not show.
+    fn summary_of(&self, query: &Query, summary: &str) -> String {
+        let Query::Enroll { code, .. } = query else {
+            return summary.to_owned();
+        };
+
+        let url = self.decisions.hq_connector.url_in(code.trim());
+        format!("{summary}: {:.200}", url.as_ref().unwrap_or(code))
     }
 
     async fn serve(&self, caller: &Caller, query: Query) -> Answer<QueryReply> {

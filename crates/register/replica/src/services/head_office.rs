@@ -19,6 +19,11 @@ pub trait HqConnector: Send + Sync + 'static {
     /// Returns a link to the head office at `address`, without contacting it.
     fn connect(&self, address: &str) -> Result<Arc<dyn HqLink>, HqLinkError>;
 
+    /// Returns the URL in an enrollment code, or `None` if the text is not one.
+    fn url_in(&self, _code: &str) -> Option<String> {
+        None
+    }
+
     /// Redeems an enrollment code or confirms a new address, and returns the address to replicate. It is safe
     /// to repeat this after an error.
     async fn enroll(&self, attempt: EnrollAttempt<'_>) -> Result<String, EnrollError>;
