@@ -71,6 +71,20 @@ impl StoreView<'_> {
         Ok(self.record_history(record)?.has_published())
     }
 
+    /// Returns the taxes that may be due on goods in general: the standard one, and those that the store has set up
+    /// itself. Any other was sent for particular goods.
+    pub fn general_tax_candidates(&self) -> Result<Vec<catalog::TaxCategory>> {
+        let mut candidates = Vec::new();
+        for tax in self.taxes()? {
+            if tax.id.0 == catalog::TaxId::STANDARD
+                || self.record_history(&Record::Tax(tax.clone()))?.has_own()
+            {
+                candidates.push(tax);
+            }
+        }
+        Ok(candidates)
+    }
+
     /// Returns the version of a record that is in effect.
     pub fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
         match record {

@@ -133,6 +133,12 @@ impl RecordHistory {
         self.0.iter().any(|it| it.by.layer().is_some())
     }
 
+    pub fn has_own(&self) -> bool {
+        self.0
+            .iter()
+            .any(|it| matches!(it.by, Writer::Own(revision) if revision.ms > 0))
+    }
+
     fn writes_to(&self, field: &str) -> Vec<&Write> {
         self.0.iter().filter(|it| it.covers(field)).collect()
     }

@@ -613,14 +613,15 @@ impl Run {
 }
 
 async fn with_chain(seed: u64, test: impl AsyncFnOnce(&mut Run)) {
+    with_chain_and_tax(seed, sales_tax(9), test).await;
+}
+
+async fn with_chain_and_tax(seed: u64, tax: Record, test: impl AsyncFnOnce(&mut Run)) {
     let dir = temp_dir();
     let opened = open_database(dir.path(), disk(dir.path())).await;
     opened
         .hq
-        .publish(
-            PublishRequest::new("Ada", vec![sales_tax(9)]),
-            TIME.unix_ms + 1000,
-        )
+        .publish(PublishRequest::new("Ada", vec![tax]), TIME.unix_ms + 1000)
         .await
         .unwrap();
 

@@ -556,7 +556,11 @@ async fn put_reports_each_row_and_publishes_only_what_changed() {
     let outcomes =
         |it: &PublishResponse| Vec::from_iter(it.rows.iter().map(|it| (it.row, it.outcome)));
     let csv = "item_id,description,price\njam,Jam,2.00\nham,Ham,cheap\ntea,Tea,3.00";
-    let first = put(&office, "/v1/items", "a", csv).await.unwrap();
+    // The stores have no tax, so they could not sell the items yet.
+    assert_status(put(&office, "/v1/items", "z", csv).await, 409);
+
+    let path = "/v1/items?confirm=true";
+    let first = put(&office, path, "a", csv).await.unwrap();
     assert_eq!(
         outcomes(&first),
         [(2, Created), (3, Rejected), (4, Created)]
@@ -574,8 +578,8 @@ async fn put_reports_each_row_and_publishes_only_what_changed() {
         [(1, Changed), (2, Rejected), (3, Unchanged), (4, Rejected)]
     );
     // A late retry must not undo the new price.
-    assert_eq!(put(&office, "/v1/items", "a", csv).await.unwrap(), first);
-    assert_status(put(&office, "/v1/items", "a", JAM).await, 409);
+    assert_eq!(put(&office, path, "a", csv).await.unwrap(), first);
+    assert_status(put(&office, path, "a", JAM).await, 409);
     assert_status(put(&office, "/v1/prices", "d", JAM).await, 400);
 
     let customer = r#"[{"customer_id": "900", "name": "Grace \"G\""}]"#;

@@ -43,7 +43,7 @@ fn prerequisites(tx: &Tx<'_>, item: &mut Item, source: &ScopeState<'_>) -> Resul
     };
 
     // A store that joins with its general tax under another id gets a copy of it as its standard tax.
-    let is_general = catalog::general_tax(&source.taxes())
+    let is_general = catalog::general_tax(&source.general_tax_candidates()?)
         .is_some_and(|it| (&it.name, it.rate) == (&tax.name, tax.rate));
     if is_general && !source.is_published(RecordSection::Taxes, &tax.id.0) {
         item.tax = TaxId::STANDARD.into();

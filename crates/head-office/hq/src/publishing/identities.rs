@@ -50,6 +50,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_lasting_merges(&items, state)?,
         review_brought_tax(change, state),
         review_unreached_taxes(change, state)?,
+        review_missing_general_tax(change, state)?,
         review_last_manager(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
@@ -174,6 +175,35 @@ fn review_brought_tax(change: &Change, state: &ScopeState<'_>) -> Option<Note> {
         .then(|| question.note())
 }
 
+/// Asks about new items that get each store's general tax, if some stores have none.
+fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let key = (RecordSection::Taxes, TaxId::STANDARD.to_owned());
+    let first = change.records.iter().find_map(|record| match record {
+        Record::Item(item) if item.tax.0 == TaxId::STANDARD && state.item(&item.id).is_none() => {
+            Some(item)
+        }
+        _ => None,
+    });
+    let is_published =
+        || state.is_published(key.0, &key.1) || change.records.iter().any(|it| it.key() == key);
+    let Some(item) = first.filter(|_| !is_published()) else {
+        return Ok(None);
+    };
+
+    let mut count = 0;
+    for store in &state.stores {
+        let taxes = state.of_store(store.store)?.general_tax_candidates()?;
+        count += usize::from(catalog::default_tax(&taxes).is_none());
+    }
+
+    let question = i18n::admin::TaxMissing {
+        name: &item.description,
+        tax: &item.tax,
+        count,
+    };
+    Ok((count > 0).then(|| question.note()))
+}
+
 /// Asks about a new rate for the general tax that some of a store's items miss, because they name it by another id.
 fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
     let is_meant = |write: &&RecordWrite| {
@@ -197,7 +227,8 @@ fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Opt
             let other = match own.tax(&new.id) {
                 Some(old) => admin::twin_of(&old, &taxes).cloned(),
                 None if new.id.0 == TaxId::STANDARD => {
-                    catalog::default_tax(&taxes).and_then(|id| own.tax(&TaxId(id)))
+                    catalog::default_tax(&own.general_tax_candidates()?)
+                        .and_then(|id| own.tax(&TaxId(id)))
                 }
                 None => None,
             };

@@ -316,6 +316,18 @@ impl<'a> ScopeState<'a> {
         Ok(taxes)
     }
 
+    /// See [`ledger::StoreView::general_tax_candidates`].
+    pub fn general_tax_candidates(&self) -> Result<Vec<TaxCategory>> {
+        let mut candidates = Vec::new();
+        for tax in self.taxes() {
+            let key = (RecordSection::Taxes, indexable(&tax.id.0));
+            if tax.id.0 == TaxId::STANDARD || !self.slots(&key)?.own.is_empty() {
+                candidates.push(tax);
+            }
+        }
+        self.check().map(|()| candidates)
+    }
+
     /// Returns the items that have ever had each code in any store.
     pub fn holders_in_stores(
         &self,

@@ -30,7 +30,7 @@ pub struct JoinReview {
     added_items: usize,
     /// The store's taxes and the chain's other versions of them.
     taxes: Vec<(TaxCategory, TaxCategory)>,
-    /// The tax that the chain's items get, if the store has several and none is its standard one.
+    /// The tax that the chain's items get, if the store has no standard one.
     guessed_tax: Option<TaxCategory>,
     employees: Vec<String>,
     promotions: Vec<String>,
@@ -78,7 +78,7 @@ impl JoinReview {
     /// Reviews joining a chain that has published nothing yet.
     pub fn of_empty_chain(store: &StoreView<'_>) -> Result<JoinReview, TableError> {
         let mut review = JoinReview::default();
-        if catalog::general_tax(&store.taxes()?).is_none() {
+        if store.tax(&TaxId::STANDARD.into()).is_none() {
             review.guessed_tax = usual_tax(store)?;
         }
         Ok(review)

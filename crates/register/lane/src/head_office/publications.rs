@@ -250,7 +250,7 @@ fn usable_record(
 /// Returns the tax that the chain's items get here unless they name another: the store's general tax, or else the one
 /// that most of its taxed items have.
 pub(super) fn usual_tax(store: &StoreView<'_>) -> Result<Option<TaxCategory>, TableError> {
-    let mut taxes = store.taxes()?;
+    let mut taxes = store.general_tax_candidates()?;
     if let Some(general) = catalog::general_tax(&taxes) {
         return Ok(Some(general.clone()));
     }

@@ -55,10 +55,17 @@ fn read(cx: &Cx, records: &SiteRecords, old: Option<&TaxCategory>) -> Option<Tax
     };
 
     let taxes = Vec::from_iter(records.taxes.values().cloned());
-    let id = old.map_or_else(
-        || TaxId::for_added(&taxes, rate, &cx.form_id()),
-        |it| it.id.clone(),
-    );
+    let standard = TaxId::from(TaxId::STANDARD);
+    let id = match old {
+        Some(old) => old.id.clone(),
+        // A chain's items cannot be sold until the store has a general tax, even one of zero.
+        None if !records.taxes.contains_key(&standard)
+            && records.items.values().any(|it| it.tax == standard) =>
+        {
+            standard
+        }
+        None => TaxId::for_added(&taxes, rate, &cx.form_id()),
+    };
     Some(TaxCategory {
         id,
         // A name that is only a rate follows the rate.

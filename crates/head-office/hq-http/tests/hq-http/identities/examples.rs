@@ -1011,3 +1011,29 @@ async fn the_largest_fall_in_a_stores_own_price_and_age_limit_is_named() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_tax_that_was_sent_for_some_goods_never_becomes_a_stores_general_one() {
+    let liquor = testkit::journals::tax("liquor", "Liquor", Rate::from_percent(12));
+    with_chain_and_tax(0, Record::Tax(liquor), async |run| {
+        run.shops[0] = Shop::without_taxes(1);
+        run.shops[0].enroll(&run.hq, run.now_ms).await;
+        run.publish(format!("{HEADER}\n9,Thing 5,1.00,")).await;
+        assert!(
+            run.questions.contains("stores lack (1)"),
+            "{}",
+            run.questions
+        );
+
+        let shop = &mut run.shops[0];
+        while let Some((after, publication)) = shop.next_publication(&run.hq, run.now_ms).await {
+            for edit in
+                lane::publication_edits(&publication, after, &shop.view(), run.now_ms).unwrap()
+            {
+                shop.edit(edit, run.now_ms);
+            }
+        }
+        assert_eq!(shop.scan("9").unwrap().tax.0, "standard");
+    })
+    .await;
+}
