@@ -192,9 +192,9 @@ async fn a_new_store_receives_the_current_state_in_one_step() {
                  jam 2.00,Jam,codes | jam 2.10";
     assert_eq!(received(&office, LATE, 0).await, [state]);
 
-    // Withdrawing the jam gives the barcode back to the ham.
+    // Withdrawing the jam ends its regional prices, and gives the barcode back to the ham.
     withdraw(&office, 3).await.unwrap();
-    let restored = "8: Reset Chain | Reset Chain | ham 9.00,Ham,codes | ham 8.00 | jam 2.10";
+    let restored = "8: Reset Chain | Reset Chain | Reset Region | Reset Region | ham 9.00,Ham,codes | ham 8.00";
     assert_eq!(received(&office, LATE, 7).await, [restored]);
 }
 

@@ -11,7 +11,7 @@ use super::log::{PublicationLock, PublicationPurpose, PublicationSummary};
 use super::records::is_permanent;
 use super::scopes::{ScopeStore, unpack};
 use super::slots::{self, ScopedWrite};
-use super::{PublishedChange, indexable};
+use super::{PublishScope, PublishedChange, indexable};
 use crate::access::authorize;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, Result, bail};
@@ -83,6 +83,59 @@ fn has_added_tax(tx: &Tx<'_>, it: &ScopedWrite, now_ms: u64) -> Result<bool> {
     }))
 }
 
+/// Ends these writes, and restores those that they have covered.
+fn mark_withdrawn(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<()> {
+    tx.run_each(
+        "UPDATE published_write SET replaced_by = CASE WHEN number = $4 THEN -1 ELSE 0 END
+         WHERE section = $1 AND id = $2 AND scope = $3 AND (number = $4 OR replaced_by = $4)",
+        void.iter()
+            .map(|it| params![it.key.0, it.key.1, it.scope, it.write.origin]),
+    )
+}
+
+/// Ends and returns the later edits of each item that the chain no longer has without `void`. They would otherwise apply
+/// to the stores' own goods that were merged into it, which may be something else.
+fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedWrite>> {
+    let is_stated = |it: &&ScopedWrite| !matches!(it.record, RecordWrite::Implied(_));
+    // A write to one store may only repeat that store's own item.
+    let is_creation = |it: &&ScopedWrite| {
+        it.key.0 == RecordSection::Items
+            && it.creates()
+            && !matches!(it.scope, PublishScope::Store(_))
+    };
+    let mut created = Vec::from_iter(void.iter().filter(is_creation));
+
+    let standing = slots::standing(tx, created.iter().map(|it| &it.key))?;
+    created.retain(|it| {
+        let others = standing.get(&it.key).into_iter().flatten();
+        !others.filter(is_stated).any(ScopedWrite::creates)
+    });
+
+    // Ending an edit uncovers the one before it.
+    let mut ended = Vec::new();
+    loop {
+        let standing = slots::standing(tx, created.iter().map(|it| &it.key))?;
+        let later = created.iter().flat_map(|first| {
+            let edits = standing
+                .get(&first.key)
+                .into_iter()
+                .flatten()
+                .filter(is_stated);
+            edits.filter(|it| {
+                it.write.origin > first.write.origin
+                    && (first.scope == PublishScope::Chain || first.scope == it.scope)
+            })
+        });
+
+        let later = Vec::from_iter(later.cloned());
+        if later.is_empty() {
+            return Ok(ended);
+        }
+        mark_withdrawn(tx, &later)?;
+        ended.extend(later);
+    }
+}
+
 impl HeadOffice {
     /// Withdraws a publication. Each field that it set returns to the value that it would have without it.
     pub async fn withdraw(
@@ -104,8 +157,11 @@ impl HeadOffice {
             if summary.is_withdrawn {
                 bail!(Conflict, "publication {number} has already been withdrawn");
             } else if summary.purpose != PublicationPurpose::Change {
-                bail!(Conflict, "publication {number} only repeats other publications, so it cannot be \
-                     withdrawn: publish the values that you want");
+                bail!(
+                    Conflict,
+                    "publication {number} only repeats other publications, so it cannot be \
+                     withdrawn: publish the values that you want"
+                );
             }
             summary.is_withdrawn = true;
             let sql = "UPDATE publication SET summary = $2 WHERE number = $1";
@@ -125,22 +181,31 @@ impl HeadOffice {
                 }
             }
             if void.is_empty() && added_taxes.is_empty() {
-                bail!(Conflict, "recalls, stock counts and costs cannot be withdrawn: publish new ones");
+                bail!(
+                    Conflict,
+                    "recalls, stock counts and costs cannot be withdrawn: publish new ones"
+                );
             } else if void.is_empty() {
-                bail!(Conflict, "a new tax cannot be withdrawn: change its rate, or give its items another tax");
+                bail!(
+                    Conflict,
+                    "a new tax cannot be withdrawn: change its rate, or give its items another tax"
+                );
             }
 
-            tx.execute_each("UPDATE published_write SET replaced_by = CASE WHEN number = $4 THEN -1 ELSE 0 END
-                 WHERE section = $1 AND id = $2 AND scope = $3 AND (number = $4 OR replaced_by = $4)",
-                void.iter().map(|it| params![it.key.0, it.key.1, it.scope, number]),
+            mark_withdrawn(tx, &void)?;
+            void.extend(withdraw_later_edits(tx, &void)?);
+            tx.audit(
+                &actor.name,
+                "withdraw",
+                &format!("publication {number}"),
+                now_ms,
             )?;
-            tx.audit(&actor.name, "withdraw", &format!("publication {number}"), now_ms)?;
 
             void.extend(released_codes(tx, &summary)?);
 
             // A store whose pilot the publication ended may have left its region since.
             let mut scopes = summary.scopes;
-            if scopes != [super::PublishScope::Chain] {
+            if scopes != [PublishScope::Chain] {
                 scopes.extend(void.iter().map(|it| it.scope.clone()));
                 scopes.sort();
                 scopes.dedup();
@@ -155,7 +220,9 @@ impl HeadOffice {
             let mut withdrawal = lock.summary(purpose, &actor.name, scopes, now_ms);
             withdrawal.records = summary.records;
             lock.append(&withdrawal, &writes, &[])?;
-            Ok(WithdrawalOutcome { number: withdrawal.number })
+            Ok(WithdrawalOutcome {
+                number: withdrawal.number,
+            })
         })
         .await
     }

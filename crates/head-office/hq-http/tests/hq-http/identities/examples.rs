@@ -48,12 +48,12 @@ async fn goods_from_another_store_stay_on_sale_when_their_adoption_is_withdrawn(
         run.sync_all().await;
         assert_eq!(
             [0, 1, 2].map(|shop| run.price_in(shop, "7")),
-            [Some(120), Some(120), None]
+            [Some(100), Some(100), None]
         );
 
         run.transfer(0, 2, item).await;
         run.sync_all().await;
-        assert_eq!(run.price_in(2, "7"), Some(120));
+        assert_eq!(run.price_in(2, "7"), Some(100));
     })
     .await;
 }
@@ -1034,6 +1034,32 @@ async fn a_tax_that_was_sent_for_some_goods_never_becomes_a_stores_general_one()
             }
         }
         assert_eq!(shop.scan("9").unwrap().tax.0, "standard");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_stores_goods_get_their_own_values_back_whatever_the_chain_has_changed_since() {
+    with_chain(0, async |run| {
+        let [own, corrected] = BARCODES;
+        run.start_with(&format!("7,Thing 0,25.00,{own}")).await;
+        let created = run.publish(format!("{HEADER}\n9,Thing 1,2.00,{own}")).await;
+        run.sync_all().await;
+
+        for edit in [
+            "price\n9,2.20",
+            "price\n9,2.30",
+            "description\n9,Thing 1 new",
+            &format!("gtin\n9,{corrected}"),
+        ] {
+            run.publish(format!("item_id,{edit}")).await;
+            run.sync_all().await;
+        }
+        run.withdraw(created.unwrap()).await;
+        run.sync_all().await;
+
+        assert_eq!(["7", own].map(|it| run.price_in(0, it)), [Some(2500); 2]);
+        assert_eq!(run.price_in(1, "9"), None);
     })
     .await;
 }
