@@ -12,7 +12,6 @@ use ledger::{LaneId, StoreId};
 use model::{Receipt, StockTransfer};
 use money::UnitCost;
 
-use super::identities::is_other_tax;
 use super::log::{PublicationLock, PublicationPurpose};
 use super::plan::PublishedChange;
 use super::records::indexable_key;
@@ -32,8 +31,8 @@ const SAME_CODE_PERCENT_MAX: i128 = 200;
 const SAME_NAME_PERCENT_MAX: i128 = 25;
 
 /// Returns the department and the tax without which a store cannot sell an item. The general tax is each store's own.
-/// Any other gets a new id, also in `item`, if its id means a tax on other goods somewhere in the chain.
-fn prerequisites(tx: &Tx<'_>, item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>> {
+/// Any other that the store has set up gets an id that is unique in the chain, also in `item`.
+fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>> {
     let mut records = Vec::from_iter(source.department(&item.department).map(Record::Department));
     let Some(mut tax) = source
         .tax(&item.tax)
@@ -43,29 +42,19 @@ fn prerequisites(tx: &Tx<'_>, item: &mut Item, source: &ScopeState<'_>) -> Resul
     };
 
     // A store that joins with its general tax under another id gets a copy of it as its standard tax.
-    let is_general = catalog::general_tax(&source.general_tax_candidates()?)
-        .is_some_and(|it| (&it.name, it.rate) == (&tax.name, tax.rate));
+    let own = source.general_tax_candidates()?;
+    let is_general =
+        catalog::general_tax(&own).is_some_and(|it| (&it.name, it.rate) == (&tax.name, tax.rate));
     if is_general && !source.is_published(RecordSection::Taxes, &tax.id.0) {
         item.tax = TaxId::STANDARD.into();
         return Ok(records);
     }
 
     if let Some(store) = source.sample
-        && !source.is_published(RecordSection::Taxes, &tax.id.0)
+        && own.contains(&tax)
     {
-        let sql = "SELECT body FROM store_write WHERE section = $1 AND id = $2 AND store <> $3";
-        let others = tx.decode::<OwnWrite>(
-            sql,
-            params![RecordSection::Taxes, super::indexable(&tax.id.0), store],
-        )?;
-
-        if others
-            .iter()
-            .any(|it| matches!(&it.change.record, Record::Tax(other) if is_other_tax(other, &tax)))
-        {
-            tax.id = tax.id.of_store(&store.mark());
-            item.tax = tax.id.clone();
-        }
+        tax.id = tax.id.of_store(&store.mark());
+        item.tax = tax.id.clone();
     }
 
     records.push(Record::Tax(tax));
@@ -257,7 +246,7 @@ fn missing_records(
         item.codes
             .retain(|code| receiver.item_by_code(code).is_none());
 
-        records.extend(prerequisites(tx, &mut item, &sender)?);
+        records.extend(prerequisites(&mut item, &sender)?);
         records.push(Record::Item(item));
     }
     records.retain(|record| receiver.find(record.key().0, &record.key().1).is_none());
@@ -362,9 +351,9 @@ impl HeadOffice {
             let mut writes = Vec::new();
             match &mut record {
                 Some(Record::Item(item)) => {
-                    let mut needed = prerequisites(tx, item, &source)?;
+                    let mut needed = prerequisites(item, &source)?;
                     for mut companion in companions(item, &source) {
-                        needed.extend(prerequisites(tx, &mut companion, &source)?);
+                        needed.extend(prerequisites(&mut companion, &source)?);
                         needed.push(Record::Item(companion));
                     }
 

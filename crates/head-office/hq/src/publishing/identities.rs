@@ -89,17 +89,12 @@ fn clash(own: &Record, new: &Record) -> Option<[String; 2]> {
         {
             [own, new].map(|it| it.name())
         }
-        (Record::Tax(own), Record::Tax(new)) if is_other_tax(own, new) => {
+        (Record::Tax(own), Record::Tax(new)) if own.is_other_tax(new) => {
             [own, new].map(|it| format!("{} ({})", it.name, it.rate))
         }
         _ => return None,
     };
     (fold_text(&names[0]) != fold_text(&names[1])).then_some(names)
-}
-
-/// Returns whether two taxes with one id are for different goods. One tax may have another rate in each store.
-pub(super) fn is_other_tax(one: &TaxCategory, other: &TaxCategory) -> bool {
-    one.rate != other.rate && fold_text(&one.name) != fold_text(&other.name)
 }
 
 /// Asks about new records under an id that a store uses for something else.
@@ -204,7 +199,24 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
     Ok((count > 0).then(|| question.note()))
 }
 
-/// Asks about a new rate for the general tax that some of a store's items miss, because they name it by another id.
+/// Returns the writes that bring along each tax which an item has from one store, and which the scope lacks.
+pub(super) fn missing_sent_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<RecordWrite>> {
+    let named = change.records.iter().filter_map(|record| match record {
+        Record::Item(item) if item.tax.at_home().is_some() => Some(&item.tax),
+        _ => None,
+    });
+
+    let mut writes = Vec::new();
+    for id in BTreeSet::from_iter(named) {
+        let key = (RecordSection::Taxes, id.0.clone());
+        if !state.is_published(key.0, &key.1) && change.writes.iter().all(|it| it.key() != key) {
+            writes.extend(state.sent_tax(id)?.map(|tax| RecordWrite::Implied(Box::new(tax))));
+        }
+    }
+    Ok(writes)
+}
+
+/// Asks about a new rate that some of a store's items miss, because they name the tax by another id.
 fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
     let is_meant = |write: &&RecordWrite| {
         write.key().0 == RecordSection::Taxes && !matches!(write, RecordWrite::Implied(_))
@@ -232,6 +244,14 @@ fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Opt
                 }
                 None => None,
             };
+
+            // A store uses its own version of a tax that came with an item, and otherwise the one that was sent.
+            let has_counterpart = |sent: &TaxCategory| taxes.iter().any(|it| it.stands_for(sent));
+            let in_use = taxes.iter().find(|it| {
+                it.stands_for(new) || (new.stands_for(it) && !has_counterpart(it))
+            });
+
+            let other = other.or(in_use.cloned());
             let other = other.filter(|it| it.rate != new.rate && !meant.contains(&it.id.0));
             unreached.extend(other.map(|tax| (&store.name, tax)));
         }
@@ -277,7 +297,7 @@ fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Not
         let (name, tax) = (&item.description, &item.tax);
         if let Some([one, other]) = known
             .array_combinations()
-            .find(|[one, other]| is_other_tax(one, other))
+            .find(|[one, other]| one.is_other_tax(other))
         {
             let [one, other] = [one, other].map(|it| format!("{} ({})", it.name, it.rate));
             notes.push(
@@ -354,10 +374,6 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
             .filter(|it| it.states("tax"))
             .map(RecordWrite::key),
     );
-    for (own, chains) in &mut merged {
-        let states_tax = taxed.contains(&(RecordSection::Items, chains.id.0.clone()));
-        admin::keep_unstated_terms(own, chains, states_tax);
-    }
     let tax_of = |item: &ItemId, id: &TaxId| {
         let written = change.records.iter().find_map(|record| match record {
             Record::Tax(tax) if tax.id == *id => Some(tax.clone()),
@@ -366,6 +382,16 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         let home = state.stores.iter().find(|it| it.store.tag().owns(item));
         home.and_then(|it| state.tax_in(it.store, id)).or(written)
     };
+    for (own, chains) in &mut merged {
+        let states_tax = taxed.contains(&(RecordSection::Items, chains.id.0.clone()));
+        let is_own_tax = || {
+            let [own, sent] = [&own.tax, &chains.tax].map(|id| tax_of(&own.id, id));
+            own.zip(sent)
+                .is_some_and(|(own, sent)| own.stands_for(&sent))
+        };
+        let changes_tax = states_tax && !(chains.tax.at_home().is_some() && is_own_tax());
+        admin::keep_unstated_terms(own, chains, changes_tax);
+    }
 
     let name = |it: &Item| format!("{} ({})", it.description, it.exact_price());
     let largest = merged

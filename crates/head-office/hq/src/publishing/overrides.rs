@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use admin::Question;
-use catalog::{Record, RecordSection, Reference};
+use catalog::{Record, RecordSection, Reference, TaxId};
 use itertools::Itertools;
 
 use super::plan::held;
@@ -77,6 +77,15 @@ pub(super) fn review(
         }
     }
 
+    let taxes = Vec::from_iter(writes.iter().filter(|it| it.key.0 == RecordSection::Taxes));
+    let sent_tax = |id: &TaxId| {
+        let written = taxes.iter().find_map(|it| match it.record.apply(None) {
+            Some(Record::Tax(tax)) if tax.id == *id => Some(tax),
+            _ => None,
+        });
+        written.or_else(|| state.tax(id))
+    };
+
     let mut replaced = BTreeMap::<_, Vec<_>>::new();
     let writers = state.writers_of(&changed.keys().copied().collect_vec())?;
     let unexamined = writers.len().saturating_sub(EXAMINED_MAX);
@@ -105,7 +114,8 @@ pub(super) fn review(
                 continue;
             };
             if let (Record::Item(old), Record::Item(new)) = (&old, &mut new)
-                && new.tax == old.tax.of_store(&id.mark())
+                && let Some((own, sent)) = store.tax(&old.tax).zip(sent_tax(&new.tax))
+                && own.stands_for(&sent)
             {
                 new.tax.clone_from(&old.tax);
             }

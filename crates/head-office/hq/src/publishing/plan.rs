@@ -502,6 +502,9 @@ impl PublishPlan {
 
         identities::follow_pending_merges(&mut change.writes, state)?;
 
+        let taxes = identities::missing_sent_taxes(&change, state)?;
+        change.writes.splice(..0, taxes);
+
         let mut copies = Vec::new();
         for write in &change.writes {
             if let RecordWrite::Recall(recall) = write {

@@ -480,6 +480,14 @@ impl<'a> ScopeState<'a> {
         Ok(writers)
     }
 
+    /// Returns the latest version of a tax that head office has sent to any scope.
+    pub fn sent_tax(&self, id: &TaxId) -> Result<Option<Record>> {
+        let key = (RecordSection::Taxes, indexable(&id.0));
+        let writes = super::slots::standing(self.tx, [&key])?.remove(&key);
+        let mut latest_first = writes.iter().flatten().rev().filter(|it| it.is_set());
+        Ok(latest_first.find_map(|it| it.record.apply(None)))
+    }
+
     /// Returns each store's own tax with this id or name, or `None` if head office has published the id to any scope.
     pub fn own_taxes_named(&self, id: &TaxId) -> Result<Option<Vec<Option<TaxCategory>>>> {
         let section = RecordSection::Taxes;

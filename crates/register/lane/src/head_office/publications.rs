@@ -142,7 +142,7 @@ fn add_group(
                     let stock = missing_stock(item, milli, cost, &store)?;
                     complete.extend(stock.map(|it| (it, [Record::WHOLE.into()].into())));
                 }
-                Record::Tax(tax) if taxes.renamed.contains_key(&tax.id) => {}
+                Record::Tax(tax) if taxes.has_counterpart(&tax) => {}
                 other if before.is_none() => implied.push((other, [Record::WHOLE.into()].into())),
                 _ => {}
             }
@@ -275,38 +275,38 @@ pub(super) fn usual_tax(store: &StoreView<'_>) -> Result<Option<TaxCategory>, Ta
 struct OwnTaxes {
     all: Vec<TaxCategory>,
     usual: Option<TaxId>,
-    /// The id of each tax, by the one that it gets in other stores if it clashes there. See [`TaxId::of_store`].
-    renamed: BTreeMap<TaxId, TaxId>,
+    /// The store's mark in the ids of its taxes. See [`TaxId::of_store`].
+    mark: String,
 }
 
 impl OwnTaxes {
     fn read(store: &StoreView<'_>) -> Result<OwnTaxes, TableError> {
-        let all = store.taxes()?;
-        let mark = store.store()?.map(|it| it.store.mark());
-        let renamed = mark
-            .iter()
-            .flat_map(|mark| {
-                all.iter()
-                    .map(|tax| (tax.id.of_store(mark), tax.id.clone()))
-            })
-            .collect();
-
-        let usual = usual_tax(store)?.map(|it| it.id);
         Ok(OwnTaxes {
-            all,
-            usual,
-            renamed,
+            all: store.taxes()?,
+            usual: usual_tax(store)?.map(|it| it.id),
+            mark: store.store()?.map(|it| it.store.mark()).unwrap_or_default(),
         })
+    }
+
+    /// Returns whether the store has its own version of a tax that came with an item, and so does not need that one.
+    fn has_counterpart(&self, sent: &TaxCategory) -> bool {
+        self.all
+            .iter()
+            .any(|own| own.stands_for(sent) || own.id.of_store(&self.mark) == sent.id)
     }
 
     /// Returns the store's tax for a published item. Rates differ between stores, so head office may name a tax that
     /// each store defines for itself.
     fn resolve(&self, published: &TaxId) -> TaxId {
-        if let Some(own) = self.renamed.get(published) {
-            return own.clone();
-        }
-        if self.all.iter().any(|tax| tax.id == *published) {
-            return published.clone();
+        let find = |id: &TaxId| self.all.iter().find(|tax| tax.id == *id);
+
+        // Head office sends a store's tax wherever it is named, so it is missing only where it has a counterpart.
+        let sent = find(published);
+        let counterpart = published.at_home().and_then(|id| find(&id)).filter(|own| {
+            own.id.of_store(&self.mark) == *published || sent.is_none_or(|it| own.stands_for(it))
+        });
+        if let Some(tax) = counterpart.or(sent) {
+            return tax.id.clone();
         }
 
         match self

@@ -42,6 +42,8 @@ const TAXED_NAMES: [&str; 10] = [
 const STANDARD: &str = TaxId::STANDARD;
 /// Starts the id of a tax that was added beside others, which therefore does not displace the default.
 const ADDED_PREFIX: &str = "added-";
+/// Separates a tax's id from the mark of the store that it came from. People also write ids such as `city-of-mesa`.
+const STORE_INFIX: &str = "-of-store-";
 
 impl Merger {
     /// Reads a row of a tax file.
@@ -303,11 +305,20 @@ impl TaxId {
     /// The id of the tax that new items get.
     pub const STANDARD: &str = "standard";
 
-    /// Returns the id under which the rest of a chain knows this tax of the store with `mark`, if the id itself means
-    /// another tax there.
+    /// Returns the id under which the rest of a chain knows this tax of the store with `mark`. The id itself may mean
+    /// another tax there, or in a store that joins later. An id that means the same everywhere stays as it is.
     #[must_use]
     pub fn of_store(&self, mark: &str) -> TaxId {
-        TaxId(slugify(&format!("{self} {mark}")))
+        if self.0 == NO_TAX || self.at_home().is_some() {
+            return self.clone();
+        }
+
+        TaxId(slugify(&format!("{self}{STORE_INFIX}{mark}")))
+    }
+
+    /// Reverses [`TaxId::of_store`]. Returns `None` for any other id.
+    pub fn at_home(&self) -> Option<TaxId> {
+        Some(self.0.rsplit_once(STORE_INFIX)?.0.into())
     }
 
     /// Returns the id for a tax that a person adds to `taxes`. The first tax that is levied becomes the default,
@@ -321,6 +332,20 @@ impl TaxId {
         } else {
             TaxId(format!("{ADDED_PREFIX}{unique:.6}"))
         }
+    }
+}
+
+impl TaxCategory {
+    /// Returns whether two taxes with one id are for different goods. One tax may have another rate in each store.
+    pub fn is_other_tax(&self, other: &TaxCategory) -> bool {
+        self.rate != other.rate && crate::fold_text(&self.name) != crate::fold_text(&other.name)
+    }
+
+    /// Returns whether a store uses this tax in place of one that another store's item brings along.
+    pub fn stands_for(&self, sent: &TaxCategory) -> bool {
+        // Equal rates may be a coincidence, which the next change of either one would end.
+        sent.id.at_home().as_ref() == Some(&self.id)
+            && crate::fold_text(&self.name) == crate::fold_text(&sent.name)
     }
 }
 

@@ -1063,3 +1063,62 @@ async fn a_stores_goods_get_their_own_values_back_whatever_the_chain_has_changed
     })
     .await;
 }
+
+/// Returns the rate that a label pays in each store.
+fn rates(run: &Run, label: &str) -> [Option<Rate>; 3] {
+    let rate = |shop: &Shop| Some(shop.view().tax(&shop.scan(label)?.tax)?.rate);
+    run.shops.each_ref().map(rate)
+}
+
+#[tokio::test]
+async fn a_stores_tax_never_becomes_another_with_its_id() {
+    for (id, other_rate) in [("t2", 2), ("t2", 12), ("city-of-mesa", 2)] {
+        with_chain(0, async |run| {
+            run.shops[0].import(&format!("tax_id,name,rate\n{id},Liquor,12"), run.now_ms);
+            for shop in &mut run.shops[1..] {
+                let taxes = format!("tax_id,name,rate\n{id},Food,{other_rate}\ncity,City,1");
+                shop.import(&taxes, run.now_ms);
+            }
+            let row = format!("item_id,description,price,tax\n7,Thing 5,9.00,{id}");
+            run.shops[0].import(&row, run.now_ms);
+            let item = run.start_with("8,Thing 6,1.00,").await;
+
+            run.transfer(0, 1, item).await;
+            run.shops[1].shipments.clear();
+            run.sync_all().await;
+            run.shops[1].import(&format!("tax_id,rate\n{id},0"), run.now_ms);
+            let liquor = Some(Rate::from_percent(12));
+            assert_eq!(rates(run, "7"), [liquor, liquor, None], "{id}");
+
+            // The receiver's export names the tax, although only the receiver has been sent it.
+            let sent = run.shops[1].scan("7").unwrap().tax;
+            run.publish(format!("item_id,description,price,tax\n9,Thing 9,5.00,{sent}"))
+                .await;
+            run.sync_all().await;
+            assert_eq!(rates(run, "9"), [liquor; 3], "{id}");
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_rate_that_misses_an_adopted_item_in_some_stores_is_questioned() {
+    for names_sent_tax in [false, true] {
+        with_chain(0, async |run| {
+            for shop in &mut run.shops[..2] {
+                shop.import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
+            }
+            let row = "item_id,description,price,tax\n7,Thing 5,9.00,liquor";
+            run.shops[0].import(row, run.now_ms);
+            let item = run.start_with("8,Thing 6,1.00,").await;
+            run.adopt(0, item).await;
+            run.sync_all().await;
+
+            let shop = if names_sent_tax { 2 } else { 0 };
+            let id = run.shops[shop].scan("7").unwrap().tax;
+            run.publish(format!("tax_id,name,rate\n{id},Liquor,15")).await;
+            assert!(run.questions.contains("goes on charging Liquor (12%)"), "{}", run.questions);
+        })
+        .await;
+    }
+}
