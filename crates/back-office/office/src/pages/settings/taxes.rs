@@ -59,7 +59,8 @@ fn read(cx: &Cx, records: &SiteRecords, old: Option<&TaxCategory>) -> Option<Tax
     let id = match old {
         Some(old) => old.id.clone(),
         // A chain's items cannot be sold until the store has a general tax, even one of zero.
-        None if !records.taxes.contains_key(&standard)
+        None if !cx.site.is_head_office
+            && !records.taxes.contains_key(&standard)
             && records.items.values().any(|it| it.tax == standard) =>
         {
             standard
