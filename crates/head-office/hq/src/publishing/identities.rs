@@ -200,7 +200,10 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
 }
 
 /// Returns the writes that bring along each tax which an item has from one store, and which the scope lacks.
-pub(super) fn missing_sent_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<RecordWrite>> {
+pub(super) fn missing_sent_taxes(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<RecordWrite>> {
     let named = change.records.iter().filter_map(|record| match record {
         Record::Item(item) if item.tax.at_home().is_some() => Some(&item.tax),
         _ => None,
@@ -210,7 +213,11 @@ pub(super) fn missing_sent_taxes(change: &Change, state: &ScopeState<'_>) -> Res
     for id in BTreeSet::from_iter(named) {
         let key = (RecordSection::Taxes, id.0.clone());
         if !state.is_published(key.0, &key.1) && change.writes.iter().all(|it| it.key() != key) {
-            writes.extend(state.sent_tax(id)?.map(|tax| RecordWrite::Implied(Box::new(tax))));
+            writes.extend(
+                state
+                    .sent_tax(id)?
+                    .map(|tax| RecordWrite::Implied(Box::new(tax))),
+            );
         }
     }
     Ok(writes)
@@ -247,9 +254,9 @@ fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Opt
 
             // A store uses its own version of a tax that came with an item, and otherwise the one that was sent.
             let has_counterpart = |sent: &TaxCategory| taxes.iter().any(|it| it.stands_for(sent));
-            let in_use = taxes.iter().find(|it| {
-                it.stands_for(new) || (new.stands_for(it) && !has_counterpart(it))
-            });
+            let in_use = taxes
+                .iter()
+                .find(|it| it.stands_for(new) || (new.stands_for(it) && !has_counterpart(it)));
 
             let other = other.or(in_use.cloned());
             let other = other.filter(|it| it.rate != new.rate && !meant.contains(&it.id.0));

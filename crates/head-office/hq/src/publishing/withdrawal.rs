@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use admin::{Actor, Permit};
-use catalog::{ItemValue, LayerWrite, Record, RecordSection, RecordWrite};
+use catalog::{ItemId, ItemValue, LayerWrite, Record, RecordId, RecordSection, RecordWrite};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::log::{PublicationLock, PublicationPurpose, PublicationSummary};
-use super::records::is_permanent;
+use super::records::{covers, is_permanent};
 use super::scopes::{ScopeStore, unpack};
 use super::slots::{self, ScopedWrite};
 use super::{PublishScope, PublishedChange, indexable};
@@ -23,10 +23,27 @@ pub struct WithdrawalOutcome {
     pub number: u64,
 }
 
-/// Returns the writes by which stores may have taken a publication's codes away from other items.
-fn released_codes(tx: &Tx<'_>, summary: &PublicationSummary) -> Result<Vec<ScopedWrite>> {
+/// Returns the writes by which stores may have taken the codes of a publication, or of the later `edits` that end with
+/// it, away from other items.
+fn released_codes(
+    tx: &Tx<'_>,
+    summary: &PublicationSummary,
+    edits: &[ScopedWrite],
+) -> Result<Vec<ScopedWrite>> {
     let sql = "SELECT changes FROM publication WHERE number = $1";
-    let changes: Vec<PublishedChange> = unpack(tx.fetch_one(sql, params![summary.number])?)?;
+    let mut changes: Vec<PublishedChange> = unpack(tx.fetch_one(sql, params![summary.number])?)?;
+
+    let recoded = Vec::from_iter(edits.iter().filter(|it| it.record.states("codes")));
+    let keys = BTreeSet::from_iter(recoded.iter().map(|it| &it.key));
+    for number in BTreeSet::from_iter(recoded.iter().map(|it| it.write.origin)) {
+        let later: Vec<PublishedChange> = unpack(tx.fetch_one(sql, params![number])?)?;
+        changes.extend(
+            later
+                .into_iter()
+                .filter(|it| keys.contains(&it.after.key())),
+        );
+    }
+
     let mut codes = Vec::new();
     for change in &changes {
         if let Record::Item(item) = &change.after {
@@ -93,6 +110,18 @@ fn mark_withdrawn(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<()> {
     )
 }
 
+/// Returns whether an edit still matters to the store that created its item, which goes on selling it without the chain.
+fn protects_a_stores_item(edit: &ScopedWrite) -> bool {
+    let item = ItemId::from(edit.key.1.as_str());
+    let is_for_its_store =
+        matches!(edit.scope, PublishScope::Store(store) if store.tag().owns(&item));
+    let restricts_sale = ["age_min", "deposit", "archived"]
+        .iter()
+        .any(|it| edit.record.states(it));
+
+    is_for_its_store || (item.is_from_a_store() && restricts_sale && !edit.creates())
+}
+
 /// Ends and returns the later edits of each item that the chain no longer has without `void`. They would otherwise apply
 /// to the stores' own goods that were merged into it, which may be something else.
 fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedWrite>> {
@@ -105,11 +134,21 @@ fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedW
     };
     let mut created = Vec::from_iter(void.iter().filter(is_creation));
 
+    // An item stays if an earlier publication has created it, or a later one has repeated all of it.
     let standing = slots::standing(tx, created.iter().map(|it| &it.key))?;
-    created.retain(|it| {
-        let others = standing.get(&it.key).into_iter().flatten();
-        !others.filter(is_stated).any(ScopedWrite::creates)
-    });
+    let is_created_without = |first: &ScopedWrite, scope: &PublishScope| {
+        let mut others = standing
+            .get(&first.key)
+            .into_iter()
+            .flatten()
+            .filter(is_stated);
+        others.any(|it| {
+            it.creates()
+                && (it.scope == PublishScope::Chain || it.scope == *scope)
+                && (it.write.origin < first.write.origin || covers(&it.record, &first.record))
+        })
+    };
+    created.retain(|first| !is_created_without(first, &first.scope));
 
     // Ending an edit uncovers the one before it.
     let mut ended = Vec::new();
@@ -124,6 +163,8 @@ fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedW
             edits.filter(|it| {
                 it.write.origin > first.write.origin
                     && (first.scope == PublishScope::Chain || first.scope == it.scope)
+                    && !is_created_without(first, &it.scope)
+                    && !protects_a_stores_item(it)
             })
         });
 
@@ -193,7 +234,7 @@ impl HeadOffice {
             }
 
             mark_withdrawn(tx, &void)?;
-            void.extend(withdraw_later_edits(tx, &void)?);
+            let edits = withdraw_later_edits(tx, &void)?;
             tx.audit(
                 &actor.name,
                 "withdraw",
@@ -201,7 +242,9 @@ impl HeadOffice {
                 now_ms,
             )?;
 
-            void.extend(released_codes(tx, &summary)?);
+            let released = released_codes(tx, &summary, &edits)?;
+            void.extend(edits);
+            void.extend(released);
 
             // A store whose pilot the publication ended may have left its region since.
             let mut scopes = summary.scopes;

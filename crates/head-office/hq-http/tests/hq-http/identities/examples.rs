@@ -1049,6 +1049,7 @@ async fn a_stores_goods_get_their_own_values_back_whatever_the_chain_has_changed
         for edit in [
             "price\n9,2.20",
             "price\n9,2.30",
+            "description,price\n9,Thing 1 listed,2.40",
             "description\n9,Thing 1 new",
             &format!("gtin\n9,{corrected}"),
         ] {
@@ -1092,8 +1093,10 @@ async fn a_stores_tax_never_becomes_another_with_its_id() {
 
             // The receiver's export names the tax, although only the receiver has been sent it.
             let sent = run.shops[1].scan("7").unwrap().tax;
-            run.publish(format!("item_id,description,price,tax\n9,Thing 9,5.00,{sent}"))
-                .await;
+            run.publish(format!(
+                "item_id,description,price,tax\n9,Thing 9,5.00,{sent}"
+            ))
+            .await;
             run.sync_all().await;
             assert_eq!(rates(run, "9"), [liquor; 3], "{id}");
         })
@@ -1116,9 +1119,32 @@ async fn a_rate_that_misses_an_adopted_item_in_some_stores_is_questioned() {
 
             let shop = if names_sent_tax { 2 } else { 0 };
             let id = run.shops[shop].scan("7").unwrap().tax;
-            run.publish(format!("tax_id,name,rate\n{id},Liquor,15")).await;
-            assert!(run.questions.contains("goes on charging Liquor (12%)"), "{}", run.questions);
+            run.publish(format!("tax_id,name,rate\n{id},Liquor,15"))
+                .await;
+            assert!(
+                run.questions.contains("goes on charging Liquor (12%)"),
+                "{}",
+                run.questions
+            );
         })
         .await;
     }
+}
+
+#[tokio::test]
+async fn a_store_keeps_an_age_check_when_the_adoption_of_its_item_is_withdrawn() {
+    with_chain(0, async |run| {
+        let item = run.start_with("7,Thing 5,1.00,").await;
+        run.adopt(0, item).await;
+        run.sync_all().await;
+        run.publish("item_id,age_min\n7,21".to_owned()).await;
+        run.sync_all().await;
+
+        run.withdraw(run.creations[0]).await;
+        run.sync_all().await;
+
+        assert_eq!(run.shops[0].scan("7").unwrap().age_min, Some(21));
+        assert_eq!(run.price_in(1, "7"), None);
+    })
+    .await;
 }
