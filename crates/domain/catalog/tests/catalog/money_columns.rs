@@ -102,6 +102,11 @@ fn an_invoices_discounts_and_cases_are_applied_or_questioned() {
             "10,4.00,4.00,36.00",
             (10, 3600, false),
         ),
+        (
+            "Qty,Price,Disc %,Total",
+            "10,3.60,10,36.00",
+            (10, 3600, true),
+        ),
         ("Qty,Unit Price,Disc %", "10,4.00,10", (10, 3600, false)),
         ("Qty,Unit Price,Discount", "10,4.00,10", (10, 4000, true)),
         ("Cases,Pack,Case Cost", "2,12,18.00", (24, 3600, false)),

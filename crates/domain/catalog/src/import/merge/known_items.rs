@@ -239,6 +239,11 @@ impl Merger {
 
         if !cost.as_ref().is_some_and(agrees) {
             self.unexplained_totals.push(item.description.clone());
+
+            // A line's total is what the supplier charges, so the listed cost may already be net of the discount.
+            if by_total.is_some() && agrees(&listed) {
+                return Some(listed);
+            }
         }
         cost.or(Some(listed))
     }
