@@ -568,6 +568,7 @@ fn review_last_manager(change: &Change, state: &ScopeState<'_>) -> Result<Option
         return Ok(None);
     }
 
+    let mut kept = Vec::new();
     for store in &state.stores {
         let own = state.of_store(store.store)?;
         let staff = own.employees();
@@ -576,16 +577,16 @@ fn review_last_manager(change: &Change, state: &ScopeState<'_>) -> Result<Option
         if let Some(last) = staff.iter().find(|it| it.is_active_manager())
             && !staff.iter().any(stays)
         {
-            return Ok(Some(
-                i18n::admin::LastManager {
-                    name: &last.name,
-                    store: &store.name,
-                }
-                .note(),
-            ));
+            kept.push((last.name.clone(), &store.name));
         }
     }
-    Ok(None)
+
+    let question = i18n::admin::LastManager {
+        count: kept.len(),
+        stores: kept.iter().map(|(_, store)| store).join(", "),
+        names: kept.iter().map(|(name, _)| name).unique().join(", "),
+    };
+    Ok((!kept.is_empty()).then(|| question.note()))
 }
 
 /// Points the edits of a store's own items at the chain's items that they are about to be merged into. The store merges

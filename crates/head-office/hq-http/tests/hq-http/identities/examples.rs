@@ -646,21 +646,23 @@ async fn dismissing_a_stores_only_manager_is_questioned() {
     with_chain(0, async |run| {
         run.publish("employee_id,name,role,pin\n1,Ada,manager,5820".to_owned())
             .await;
-        for shop in &mut run.shops[..2] {
+        for shop in &mut run.shops[..1] {
             shop.import("employee_id,name,role,pin\n2,Bea,manager,7319", run.now_ms);
         }
         run.start_with("7,Thing 5,1.00,").await;
 
         run.publish("employee_id,left\n1,yes".to_owned()).await;
         assert!(
-            run.questions.contains("Ada is the only manager of 0303"),
+            ["manager: 2 (", "0202", "0303", "Ada"]
+                .iter()
+                .all(|it| run.questions.contains(it)),
             "{}",
             run.questions
         );
 
         run.sync_all().await;
         let has_ada = |shop: &Shop| !shop.view().employees_with_number("1").is_empty();
-        assert_eq!(run.shops.each_ref().map(has_ada), [false, false, true]);
+        assert_eq!(run.shops.each_ref().map(has_ada), [false, true, true]);
 
         run.shops[2].import("employee_id,name,role,pin\n3,Cy,manager,7319", run.now_ms);
         assert!(!has_ada(&run.shops[2]));
