@@ -212,12 +212,17 @@ impl JoinReview {
         Ok(())
     }
 
-    /// Returns the store's taxes that the chain would replace.
+    /// Returns the store's taxes that the chain would replace, and its general tax under the id that the chain uses.
+    /// The store and head office then agree on which tax that is, whatever the store adds later.
     pub fn kept_taxes(&self) -> Vec<Record> {
-        self.taxes
-            .iter()
-            .map(|(own, _)| Record::Tax(own.clone()))
-            .collect()
+        let general = self.guessed_tax.clone().map(|tax| TaxCategory {
+            id: TaxId::STANDARD.into(),
+            ..tax
+        });
+
+        let replaced = self.taxes.iter().map(|(own, _)| own.clone());
+        let kept = replaced.chain(general).unique_by(|tax| tax.id.clone());
+        kept.map(Record::Tax).collect()
     }
 
     /// Returns the records that move the store's promotions away from the ids that the chain uses for others.

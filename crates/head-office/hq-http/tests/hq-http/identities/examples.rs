@@ -1150,3 +1150,36 @@ async fn a_store_keeps_an_age_check_when_the_adoption_of_its_item_is_withdrawn()
     })
     .await;
 }
+
+#[tokio::test]
+async fn the_tax_that_a_store_joins_with_is_its_general_one_in_both_directions() {
+    for chain_percent in [5, 9] {
+        with_chain_and_tax(0, sales_tax(chain_percent), async |run| {
+            let shop = &mut run.shops[0];
+            *shop = Shop::without_taxes(1);
+            shop.import(
+                "tax_id,name,rate\nstate,Sales tax,5\nalc,Alcohol,15",
+                run.now_ms,
+            );
+            let rows = "7,Thing 5,9.00,state\n8,Thing 6,9.00,state\n9,Thing 7,9.00,alc";
+            shop.import(
+                &format!("item_id,description,price,tax\n{rows}"),
+                run.now_ms,
+            );
+            for shop in &mut run.shops {
+                shop.enroll(&run.hq, run.now_ms).await;
+            }
+            run.sync_all().await;
+
+            let items = run.shops[0].items();
+            run.adopt(0, items[0].clone()).await;
+            run.transfer(0, 1, items[1].clone()).await;
+            run.sync_all().await;
+
+            let [own, second, third] = [5, 6, 7].map(|it| Some(Rate::from_percent(it)));
+            assert_eq!(rates(run, "7"), [own, second, third]);
+            assert_eq!(rates(run, "8"), [own, second, None]);
+        })
+        .await;
+    }
+}
