@@ -342,7 +342,8 @@ impl Rules<'_> {
         let mut conflicts = Vec::new();
         let mut notices = Vec::new();
         let mut new_items = 0;
-        let mut new_taxes = BTreeMap::new();
+        let mut new_taxes = BTreeSet::new();
+        let mut named_taxes = BTreeSet::new();
         let mut settings = self.view().settings();
         let is_first_publication = matches!(source, ChangeSource::Publication { after: 0, .. });
 
@@ -368,7 +369,7 @@ impl Rules<'_> {
             }
 
             if let (None, Record::Tax(tax)) = (&old, &new) {
-                new_taxes.insert(tax.id.clone(), tax.clone());
+                new_taxes.insert(tax.id.clone());
             }
             if let Record::Item(item) = &new {
                 new_items += u64::from(old.is_none());
@@ -377,7 +378,13 @@ impl Rules<'_> {
                 let is_passed_on = matches!(source, ChangeSource::Publication { .. })
                     && change.published.is_none();
                 if is_passed_on && old.is_none() && !item.archived {
-                    notices.extend(store.describe_arrival(item, new_taxes.remove(&item.tax)));
+                    let is_foreign = new_taxes.contains(&item.tax) || item.tax.at_home().is_some();
+                    let tax = if is_foreign && named_taxes.insert(item.tax.clone()) {
+                        store.row(Table::Tax, &item.tax.0)?
+                    } else {
+                        None
+                    };
+                    notices.extend(store.describe_arrival(item, tax));
                 }
 
                 // Head office does not know the law in each store, and may not know the store's latest items.

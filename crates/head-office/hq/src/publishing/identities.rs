@@ -166,8 +166,9 @@ fn review_brought_tax(change: &Change, state: &ScopeState<'_>) -> Option<Note> {
         tax: &tax.name,
         rate: tax.rate,
     };
-    (state.stores.len() > 1 && !state.is_published(RecordSection::Taxes, &tax.id.0))
-        .then(|| question.note())
+    let is_a_stores =
+        tax.id.at_home().is_some() || !state.is_published(RecordSection::Taxes, &tax.id.0);
+    (state.stores.len() > 1 && is_a_stores).then(|| question.note())
 }
 
 /// Asks about new items that get each store's general tax, if some stores have none.

@@ -1183,3 +1183,26 @@ async fn the_tax_that_a_store_joins_with_is_its_general_one_in_both_directions()
         .await;
     }
 }
+
+#[tokio::test]
+async fn each_item_that_takes_its_stores_tax_elsewhere_is_announced() {
+    with_chain(0, async |run| {
+        let rows = (1..=3).map(|number| format!("\n{number},Thing {number},9.00,alc"));
+        let file = format!("item_id,description,price,tax{}", String::from_iter(rows));
+        run.shops[0].import("tax_id,name,rate\nalc,Alcohol,15", run.now_ms);
+        run.shops[0].import(&file, run.now_ms);
+        run.start_with("8,Thing 6,1.00,").await;
+
+        let items = run.shops[0].items();
+        for item in &items[..2] {
+            run.adopt(0, item.clone()).await;
+            assert!(run.questions.contains("Alcohol (15%)"), "{}", run.questions);
+            run.sync_all().await;
+        }
+
+        run.transfer(0, 1, items[2].clone()).await;
+        run.sync_all().await;
+        assert!(run.shops[1].exceptions().contains("Alcohol (15%)"));
+    })
+    .await;
+}
