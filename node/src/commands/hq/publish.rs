@@ -183,11 +183,18 @@ fn report(
         ));
     }
     lines.extend(preview.as_ref().map(preview_text));
+
+    // Head office does not say which file the rows that it has left out came from.
+    let left_out = preview.as_ref().map_or(0, |it| it.skipped.count);
+    let outcome = if left_out == 0 { outcome } else { "read" };
     for (file, report) in args.files.iter().zip(&files) {
         lines.push(describe_import(file, report, outcome));
     }
-    let is_complete = preview.as_ref().is_none_or(|it| it.skipped.count == 0)
-        && files.iter().all(|report| report.rows_skipped == 0);
+    if left_out > 0 {
+        lines.push(format!("Rows that head office left out: {left_out}."));
+    }
+
+    let is_complete = left_out == 0 && files.iter().all(|report| report.rows_skipped == 0);
     let json = json!({
         "number": number,
         "starts_ms": starts_ms,
