@@ -52,7 +52,7 @@ fn try_decide(
     };
 
     resolve_numbers(&mut writes, is_file, state);
-    if matches!(state.site(), DecisionSite::Lane(_)) {
+    if state.is_one_store() {
         writes.extend(taxes::follow_twins(&writes, state));
     }
 

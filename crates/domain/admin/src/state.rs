@@ -17,6 +17,11 @@ pub enum DecisionSite {
 pub trait AdminState: Reference {
     fn site(&self) -> DecisionSite;
 
+    /// Returns whether the change is for a single store, and so can never reach another.
+    fn is_one_store(&self) -> bool {
+        matches!(self.site(), DecisionSite::Lane(_))
+    }
+
     fn now(&self) -> LocalTime;
 
     fn taxes(&self) -> Vec<TaxCategory>;

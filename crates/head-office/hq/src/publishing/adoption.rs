@@ -43,9 +43,10 @@ fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>
 
     // A store that joins with its general tax under another id gets a copy of it as its standard tax.
     let own = source.general_tax_candidates()?;
-    let is_general =
-        catalog::general_tax(&own).is_some_and(|it| (&it.name, it.rate) == (&tax.name, tax.rate));
-    if is_general && !source.is_published(RecordSection::Taxes, &tax.id.0) {
+    let is_copied = own.contains(&tax) && admin::twin_of(&tax, &own).is_some();
+    let is_only_tax = catalog::general_tax(&own) == Some(&tax)
+        && !source.is_published(RecordSection::Taxes, &tax.id.0);
+    if is_copied || is_only_tax {
         item.tax = TaxId::STANDARD.into();
         return Ok(records);
     }

@@ -675,6 +675,11 @@ impl AdminState for ScopeState<'_> {
         DecisionSite::HeadOffice { seed: self.seed }
     }
 
+    fn is_one_store(&self) -> bool {
+        let [_, _, store] = &self.lineage;
+        !store.is_empty()
+    }
+
     fn now(&self) -> LocalTime {
         let now = jiff::Timestamp::from_millisecond(self.now_ms.cast_signed()).unwrap_or_default();
         let local = now.in_tz(&self.settings.time_zone);

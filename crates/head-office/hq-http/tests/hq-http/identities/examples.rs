@@ -1173,10 +1173,25 @@ async fn the_tax_that_a_store_joins_with_is_its_general_one_in_both_directions()
 
             let items = run.shops[0].items();
             run.adopt(0, items[0].clone()).await;
+            run.sync_all().await;
+
+            // Head office changes the rate under either id.
+            let id = if chain_percent == 5 {
+                "state"
+            } else {
+                "standard"
+            };
+            let tax = testkit::journals::tax(id, "Sales tax", Rate::from_percent(8));
+            let mut request = PublishRequest::new("Ada", vec![Record::Tax(tax)]);
+            request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+            run.submit(request).await;
+            run.shops[0].tax_percent = 8;
+            run.sync_all().await;
+
             run.transfer(0, 1, items[1].clone()).await;
             run.sync_all().await;
 
-            let [own, second, third] = [5, 6, 7].map(|it| Some(Rate::from_percent(it)));
+            let [own, second, third] = [8, 6, 7].map(|it| Some(Rate::from_percent(it)));
             assert_eq!(rates(run, "7"), [own, second, third]);
             assert_eq!(rates(run, "8"), [own, second, None]);
         })
