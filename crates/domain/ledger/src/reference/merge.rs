@@ -378,7 +378,8 @@ impl Rules<'_> {
                 let is_passed_on = matches!(source, ChangeSource::Publication { .. })
                     && change.published.is_none();
                 if is_passed_on && old.is_none() && !item.archived {
-                    let is_foreign = new_taxes.contains(&item.tax) || item.tax.at_home().is_some();
+                    let is_foreign = item.tax.at_home().is_some()
+                        || (new_taxes.contains(&item.tax) && !item.tax.is_untaxed());
                     let tax = if is_foreign && named_taxes.insert(item.tax.clone()) {
                         store.row(Table::Tax, &item.tax.0)?
                     } else {

@@ -48,7 +48,6 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     let notes = [
         review_reused_ids(&records, state)?,
         review_lasting_merges(&items, state)?,
-        review_brought_tax(change, state),
         review_unreached_taxes(change, state)?,
         review_missing_general_tax(change, state)?,
         review_last_manager(change, state)?,
@@ -60,6 +59,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     Ok(merges
         .into_iter()
         .chain(review_local_taxes(change, state)?)
+        .chain(review_brought_taxes(change, state))
         .chain(notes.into_iter().flatten())
         .map(Question)
         .collect())
@@ -140,35 +140,44 @@ fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Opti
     }))
 }
 
-/// Asks about an adopted item that brings its store's tax to the others, where other rates may be due.
-fn review_brought_tax(change: &Change, state: &ScopeState<'_>) -> Option<Note> {
-    let adopted = change.records.iter().find_map(|record| match record {
-        Record::Item(item)
-            if item.id.is_from_a_store()
-                && !state.is_published(RecordSection::Items, &item.id.0) =>
-        {
-            Some(item)
-        }
-        _ => None,
-    })?;
-    let tax = change.writes.iter().find_map(|write| match write {
-        RecordWrite::Implied(record)
-            if let Record::Tax(tax) = &**record
-                && tax.id == adopted.tax =>
-        {
-            Some(tax)
-        }
-        _ => None,
-    })?;
+/// Asks about each tax that adopted items bring from their store to the others, where other rates may be due.
+fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Vec<Note> {
+    if state.stores.len() < 2 {
+        return Vec::new();
+    }
 
-    let question = i18n::admin::BringsTax {
-        name: &adopted.description,
-        tax: &tax.name,
-        rate: tax.rate,
+    let brought = change.writes.iter().filter_map(|write| match write {
+        RecordWrite::Implied(record) if let Record::Tax(tax) = &**record => Some(tax),
+        _ => None,
+    });
+    let is_a_stores = |id: &TaxId| {
+        id.at_home().is_some()
+            || !(id.is_untaxed() || state.is_published(RecordSection::Taxes, &id.0))
     };
-    let is_a_stores =
-        tax.id.at_home().is_some() || !state.is_published(RecordSection::Taxes, &tax.id.0);
-    (state.stores.len() > 1 && is_a_stores).then(|| question.note())
+
+    let taxes = brought
+        .unique_by(|tax| &tax.id)
+        .filter(|tax| is_a_stores(&tax.id));
+    let questions = taxes.filter_map(|tax| {
+        let adopted = change.records.iter().find_map(|record| match record {
+            Record::Item(item)
+                if item.tax == tax.id
+                    && item.id.is_from_a_store()
+                    && !state.is_published(RecordSection::Items, &item.id.0) =>
+            {
+                Some(item)
+            }
+            _ => None,
+        })?;
+
+        let question = i18n::admin::BringsTax {
+            name: &adopted.description,
+            tax: &tax.name,
+            rate: tax.rate,
+        };
+        Some(question.note())
+    });
+    questions.collect()
 }
 
 /// Asks about new items that get each store's general tax, if some stores have none.
@@ -289,6 +298,7 @@ fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Not
         let key = (RecordSection::Taxes, item.tax.0.clone());
         let is_new = || state.item(&item.id).is_none_or(|old| old.tax != item.tax);
         if item.tax.0 == TaxId::STANDARD
+            || item.tax.is_untaxed()
             || written.contains(&key)
             || checked.contains(&key)
             || !is_new()

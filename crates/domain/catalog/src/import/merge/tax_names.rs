@@ -305,11 +305,16 @@ impl TaxId {
     /// The id of the tax that new items get.
     pub const STANDARD: &str = "standard";
 
+    /// Returns whether this id stands for no tax, which means the same in every store.
+    pub fn is_untaxed(&self) -> bool {
+        self.0 == NO_TAX
+    }
+
     /// Returns the id under which the rest of a chain knows this tax of the store with `mark`. The id itself may mean
     /// another tax there, or in a store that joins later. An id that means the same everywhere stays as it is.
     #[must_use]
     pub fn of_store(&self, mark: &str) -> TaxId {
-        if self.0 == NO_TAX || self.at_home().is_some() {
+        if self.is_untaxed() || self.at_home().is_some() {
             return self.clone();
         }
 

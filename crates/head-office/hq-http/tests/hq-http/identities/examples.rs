@@ -1221,3 +1221,28 @@ async fn each_item_that_takes_its_stores_tax_elsewhere_is_announced() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn an_untaxed_fee_does_not_hide_the_tax_that_its_item_brings() {
+    with_chain(0, async |run| {
+        let shop = &mut run.shops[0];
+        shop.import("tax_id,name,rate\nalc,Alcohol,15", run.now_ms);
+        shop.import(
+            "item_id,description,price,tax\n1,Thing 1,2.00,none",
+            run.now_ms,
+        );
+        shop.import(
+            "item_id,description,price,tax,linked\n7,Thing 7,9.00,alc,1",
+            run.now_ms,
+        );
+        run.start_with("8,Thing 6,1.00,").await;
+
+        let item = run.shops[0].scan("7").unwrap();
+        assert_eq!(item.selling.linked.len(), 1);
+        run.adopt(0, item).await;
+
+        assert!(run.questions.contains("Alcohol (15%)"), "{}", run.questions);
+        assert!(!run.questions.contains("(0%)"), "{}", run.questions);
+    })
+    .await;
+}
