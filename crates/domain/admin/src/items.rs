@@ -60,6 +60,12 @@ pub(crate) fn unused_ids(state: &dyn AdminState) -> impl Iterator<Item = ItemId>
         .map(move |number| (state as &dyn Reference).new_id(&number))
 }
 
+/// Returns whether a number looks like one that a lane has chosen. Every store counts through the same ones.
+pub fn is_generated_number(number: &str) -> bool {
+    let is_numeric = number.bytes().all(|it| it.is_ascii_digit());
+    is_numeric && number.len() == 7 && number.starts_with('9')
+}
+
 /// Returns the changed or new item, preceded by any department or tax that it needs, and followed by its cost
 /// and its tile.
 pub(crate) fn save(

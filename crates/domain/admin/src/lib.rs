@@ -27,7 +27,9 @@ pub use decision::{AdminRefusal, Change, Decision, Question};
 pub use describe::{Mention, describe, describe_with};
 pub use employees::NO_PIN;
 pub use item_index::ItemIndex;
-pub use items::{FAVORITES, TILES_MAX, blank_item, check_item, look_up, parse_scan};
+pub use items::{
+    FAVORITES, TILES_MAX, blank_item, check_item, is_generated_number, look_up, parse_scan,
+};
 pub use products::ProductFields;
 pub use review::{describe_sale_terms, keep_unstated_terms, merge_effects, review_stock};
 pub use sale::customer_rules;

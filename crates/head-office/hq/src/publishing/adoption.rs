@@ -187,6 +187,7 @@ fn can_join(shipped: &Item, own: &Item) -> bool {
         .iter()
         .flat_map(|it| &it.codes)
         .any(catalog::ItemCode::is_universal)
+        || admin::is_generated_number(own.id.number())
     {
         return false;
     } else {

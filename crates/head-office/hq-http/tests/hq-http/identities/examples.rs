@@ -489,10 +489,14 @@ async fn goods_that_were_merged_in_both_directions_stay_on_sale_after_a_withdraw
 
 #[tokio::test]
 async fn a_shipment_joins_a_namesake_only_at_a_similar_price() {
-    for (price, arrives_at) in [("9.00", 900), ("4.00", 1000)] {
+    for (number, price, arrives_at) in [
+        ("7", "9.00", 900),
+        ("7", "4.00", 1000),
+        ("9010001", "9.00", 1000),
+    ] {
         with_chain(0, async |run| {
-            run.shops[1].import(&format!("{HEADER}\n7,Thing 5,{price},"), run.now_ms);
-            let item = run.start_with("7,Thing 5,10.00,").await;
+            run.shops[1].import(&format!("{HEADER}\n{number},Thing 5,{price},"), run.now_ms);
+            let item = run.start_with(&format!("{number},Thing 5,10.00,")).await;
             run.transfer(0, 1, item.clone()).await;
             run.sync_all().await;
 
