@@ -969,6 +969,7 @@ settings-selling-about = Sperrzeiten und Waagenetiketten
 settings-store = Geschäftsdaten
 settings-store-about = Name, Adresse, Sprache und Zeitzone
 settings-tax-added = Wird an der Kasse aufgeschlagen
+settings-tax-general = Das ist die allgemeine Steuer, die die Artikel der Kette erhalten
 settings-tax-included = Im Preis enthalten
 settings-tax-name = Name
 settings-tax-new = Neue Steuer

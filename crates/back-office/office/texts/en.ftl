@@ -970,6 +970,7 @@ settings-selling-about = Restricted hours and scale labels
 settings-store = Store details
 settings-store-about = Name, address, language and time zone
 settings-tax-added = Added at checkout
+settings-tax-general = This is the general tax, which the chain’s items get
 settings-tax-included = Included in prices
 settings-tax-name = Name
 settings-tax-new = New tax

@@ -969,6 +969,7 @@ settings-selling-about = Horarios restringidos y etiquetas de báscula
 settings-store = Datos de la tienda
 settings-store-about = Nombre, dirección, idioma y zona horaria
 settings-tax-added = Se añade al cobrar
+settings-tax-general = Este es el impuesto general, que reciben los artículos de la cadena
 settings-tax-included = Incluido en los precios
 settings-tax-name = Nombre
 settings-tax-new = Nuevo impuesto

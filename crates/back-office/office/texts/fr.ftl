@@ -969,6 +969,7 @@ settings-selling-about = Horaires restreints et étiquettes de balance
 settings-store = Informations du magasin
 settings-store-about = Nom, adresse, langue et fuseau horaire
 settings-tax-added = Ajoutée en caisse
+settings-tax-general = C’est la taxe générale, que reçoivent les articles de l’enseigne
 settings-tax-included = Incluse dans les prix
 settings-tax-name = Nom
 settings-tax-new = Nouvelle taxe

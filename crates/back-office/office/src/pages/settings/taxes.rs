@@ -40,6 +40,12 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
     cx.card_with_aside(title, add, table)
 }
 
+/// Returns whether a chain's items are waiting for a general tax. They cannot be sold without one, even one of zero.
+fn lacks_general_tax(records: &SiteRecords) -> bool {
+    let standard = TaxId::from(TaxId::STANDARD);
+    !records.taxes.contains_key(&standard) && records.items.values().any(|it| it.tax == standard)
+}
+
 fn read(cx: &Cx, records: &SiteRecords, old: Option<&TaxCategory>) -> Option<TaxCategory> {
     let name = cx.read_text("name", NAME_CHARS_MAX);
     let mut parts = old.map(|it| it.parts.clone()).unwrap_or_default();
@@ -55,16 +61,9 @@ fn read(cx: &Cx, records: &SiteRecords, old: Option<&TaxCategory>) -> Option<Tax
     };
 
     let taxes = Vec::from_iter(records.taxes.values().cloned());
-    let standard = TaxId::from(TaxId::STANDARD);
     let id = match old {
         Some(old) => old.id.clone(),
-        // A chain's items cannot be sold until the store has a general tax, even one of zero.
-        None if !cx.site.is_head_office
-            && !records.taxes.contains_key(&standard)
-            && records.items.values().any(|it| it.tax == standard) =>
-        {
-            standard
-        }
+        None if cx.has("general") && lacks_general_tax(records) => TaxId::STANDARD.into(),
         None => TaxId::for_added(&taxes, rate, &cx.form_id()),
     };
     Some(TaxCategory {
@@ -113,6 +112,9 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
             (field(cx, &format!("rate{at}"), format!("{} (%)", part.name)).decimal().value(percent(part.rate)))
         }
         (field(cx, "included", "settings-tax-included").checkbox(is_included))
+        @if old.is_none() && lacks_general_tax(&records) {
+            (field(cx, "general", "settings-tax-general").checkbox(cx.is_one_store()))
+        }
         (form::buttons(cx, "form-save", &back))
     };
     let title = old.map_or_else(|| t!(cx, "settings-tax-new"), |it| it.name.clone());
