@@ -6,7 +6,7 @@
 
 mod examples;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::panic::AssertUnwindSafe;
 
 use admin::AdminCommand;
@@ -61,6 +61,8 @@ struct Shop {
     uploaded: usize,
     is_enrolled: bool,
     tax_percent: u8,
+    /// The id that the store has given its general tax.
+    general_tax: &'static str,
     /// The thing that each of the store's own numbers and codes stands for.
     labels: BTreeMap<String, usize>,
     /// The number and the PIN of each of the store's own hires.
@@ -109,6 +111,7 @@ impl Shop {
             uploaded: 0,
             is_enrolled: false,
             tax_percent: 4 + id,
+            general_tax: "standard",
             labels: BTreeMap::new(),
             staff: Vec::new(),
             shipments: Vec::new(),
@@ -204,6 +207,16 @@ impl Shop {
             .await
             .unwrap();
         self.is_enrolled = true;
+
+        // The owner reads the review, and corrects a wrong guess as it suggests.
+        let review = lane::JoinReview::of_empty_chain(&self.view()).unwrap();
+        let is_wrong = |it: &Record| matches!(it, Record::Tax(tax) if tax.name != "Sales tax");
+        if self.has_terms && review.kept_taxes().iter().any(is_wrong) {
+            self.edit(
+                Edit::new("owner", vec![sales_tax(self.tax_percent)]),
+                now_ms,
+            );
+        }
 
         if let Some((_, first)) = self.next_publication(hq, now_ms).await {
             let review = lane::JoinReview::new(&first, &self.view(), now_ms).unwrap();
@@ -307,10 +320,22 @@ impl Shop {
                 "{number} is locked out"
             );
         }
-        assert_eq!(
-            view.tax(&"standard".into()).map(Record::Tax),
-            Some(sales_tax(self.tax_percent))
-        );
+
+        // No item pays another store's general tax, or an earlier rate of this store's.
+        if self.has_terms {
+            for item in self.items() {
+                let tax = view.tax(&item.tax).unwrap();
+                let is_due = tax.name != "Sales tax"
+                    || tax.rate == Rate::from_percent(self.tax_percent.into());
+                assert!(is_due, "{} pays {tax:?} in {}", item.id, self.id());
+            }
+        }
+        if self.is_enrolled || self.general_tax == "standard" {
+            assert_eq!(
+                view.tax(&"standard".into()).map(Record::Tax),
+                Some(sales_tax(self.tax_percent))
+            );
+        }
     }
 }
 
@@ -497,6 +522,8 @@ impl Run {
                         ",age_min,deposit,tax".to_owned(),
                         format!(",21,0.10,{}", shop.special_taxes()[0]),
                     ]
+                } else if shop.has_terms {
+                    [",tax".to_owned(), format!(",{}", shop.general_tax)]
                 } else {
                     Default::default()
                 };
@@ -562,6 +589,42 @@ impl Run {
             _ => shop.sync(&self.hq, now_ms).await,
         }
         self.check();
+    }
+
+    /// Lets a store or head office change the rate of a store's general tax, under either of its ids.
+    async fn change_rate(&mut self) {
+        self.now_ms += 1000;
+        let index = self.rng.usize(..3);
+        let shop = &mut self.shops[index];
+        if !shop.is_enrolled {
+            return;
+        }
+        shop.sync(&self.hq, self.now_ms).await;
+
+        // An even step leaves the ids of the special taxes as they are.
+        shop.tax_percent += 2;
+        let id = self.rng.choice([shop.general_tax, "standard"]).unwrap();
+        let tax =
+            testkit::journals::tax(id, "Sales tax", Rate::from_percent(shop.tax_percent.into()));
+        let is_at_head_office = self.rng.bool();
+        self.trace.push(format!(
+            "store {index} gets {tax:?}, from head office: {is_at_head_office}"
+        ));
+
+        self.now_ms += 1000;
+        if is_at_head_office {
+            let mut request = PublishRequest::new("Ada", vec![Record::Tax(tax)]);
+            request.scopes = vec![PublishScope::Store(shop.id())];
+            self.submit(request).await;
+        } else {
+            // The model's stores skip `admin::decide`, which changes both ids.
+            let rows = BTreeSet::from([shop.general_tax, "standard"]).into_iter();
+            let rows = String::from_iter(rows.map(|id| format!("\n{id},{}", shop.tax_percent)));
+            shop.import(&format!("tax_id,rate{rows}"), self.now_ms);
+        }
+
+        self.now_ms += 1000;
+        self.shops[index].sync(&self.hq, self.now_ms).await;
     }
 
     /// Lets a store change the price of one of its items, or archive it.
@@ -650,6 +713,9 @@ async fn run_sequence(run: &mut Run) {
         if run.shops[0].has_terms && run.rng.u8(..3) == 0 {
             run.edit_item();
         }
+        if run.shops[0].has_terms && run.rng.u8(..15) == 0 {
+            run.change_rate().await;
+        }
     }
 
     for shop in run.shops.iter_mut().filter(|it| it.is_enrolled) {
@@ -679,6 +745,12 @@ async fn run_sequence(run: &mut Run) {
 /// Like [`run_sequence`], in stores whose items also have taxes, age limits and deposits, change their prices and are
 /// archived.
 async fn run_sequence_with_terms(run: &mut Run) {
+    run.shops[0] = Shop {
+        general_tax: "state",
+        ..Shop::without_taxes(1)
+    };
+    run.shops[0].import("tax_id,name,rate\nstate,Sales tax,5", run.now_ms);
+
     for shop in &mut run.shops {
         let [liquor, food] = shop.special_taxes();
         let rate = shop.tax_percent;
