@@ -293,6 +293,19 @@ fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
         now_ms,
     );
     summary.records = changes.len() as u64;
+
+    // The next shipment must find these items by their codes, and leave the codes to them.
+    let mut codes = Vec::new();
+    for change in &changes {
+        if let Record::Item(item) = &change.after {
+            let keys = item.codes.iter().map(|code| super::indexable(&code.key()));
+            codes
+                .extend(keys.map(|key| params![key, super::indexable(&item.id.0), summary.number]));
+        }
+    }
+    let sql = "INSERT INTO published_code (code, item, number) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
+    tx.execute_each(sql, codes)?;
+
     lock.append(&summary, &writes, &changes)
 }
 

@@ -1250,3 +1250,27 @@ async fn an_untaxed_fee_does_not_hide_the_tax_that_its_item_brings() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_shipment_leaves_a_code_to_an_earlier_one() {
+    // The second shipment is other goods with the same in-store code, or the same goods with their barcode.
+    for (code, thing, arrives_at) in [(IN_STORE_CODE, 6, 150), (BARCODES[0], 5, 100)] {
+        with_chain(0, async |run| {
+            run.shops[1].import(
+                &format!("{HEADER}\n8,Thing {thing},1.50,{code}"),
+                run.now_ms,
+            );
+            let first = run.start_with(&format!("7,Thing 5,1.00,{code}")).await;
+            let second = run.shops[1].items().remove(0);
+
+            run.transfer(0, 2, first).await;
+            run.sync_all().await;
+            run.transfer(1, 2, second.clone()).await;
+            run.sync_all().await;
+
+            assert_eq!(run.price_in(2, code), Some(100));
+            assert_eq!(run.price_in(2, &second.id.exact_code()), Some(arrives_at));
+        })
+        .await;
+    }
+}
