@@ -209,18 +209,43 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
     Ok((count > 0).then(|| question.note()))
 }
 
-/// Returns the writes that bring along each tax which an item has from one store, and which the scope lacks.
+/// Returns each tax that a change gives to an item or to a category's new items, with the name of the first of those.
+fn named_taxes(change: &Change, state: &ScopeState<'_>) -> BTreeMap<TaxId, String> {
+    let mut named = BTreeMap::new();
+    for record in &change.records {
+        match record {
+            Record::Item(item)
+                if item.tax.0 != TaxId::STANDARD
+                    && !named.contains_key(&item.tax)
+                    && state.item(&item.id).is_none_or(|old| old.tax != item.tax) =>
+            {
+                named.insert(item.tax.clone(), item.description.clone());
+            }
+            Record::Settings(settings) => {
+                for (category, defaults) in &settings.categories {
+                    let old = state.settings.categories.get(category);
+                    if let Some(tax) = &defaults.tax
+                        && old.is_none_or(|old| old.tax != defaults.tax)
+                    {
+                        named.entry(tax.clone()).or_insert(category.to_string());
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+    named
+}
+
+/// Returns the writes that bring along each tax which came from one store, and which the scope lacks.
 pub(super) fn missing_sent_taxes(
     change: &Change,
     state: &ScopeState<'_>,
 ) -> Result<Vec<RecordWrite>> {
-    let named = change.records.iter().filter_map(|record| match record {
-        Record::Item(item) if item.tax.at_home().is_some() => Some(&item.tax),
-        _ => None,
-    });
+    let named = named_taxes(change, state);
 
     let mut writes = Vec::new();
-    for id in BTreeSet::from_iter(named) {
+    for id in named.keys().filter(|id| id.at_home().is_some()) {
         let key = (RecordSection::Taxes, id.0.clone());
         if !state.is_published(key.0, &key.1) && change.writes.iter().all(|it| it.key() != key) {
             writes.extend(
@@ -287,32 +312,22 @@ fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Opt
     }))
 }
 
-/// Asks about each tax that an item gets and that head office has never published, unless all stores mean the same by it.
+/// Asks about each tax that an item or a category gets and that head office has never published, unless all stores mean the same by it.
 fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let written = BTreeSet::from_iter(change.records.iter().map(Record::key));
-    let mut checked = BTreeSet::new();
     let mut notes = Vec::new();
 
-    for record in &change.records {
-        let Record::Item(item) = record else { continue };
-        let key = (RecordSection::Taxes, item.tax.0.clone());
-        let is_new = || state.item(&item.id).is_none_or(|old| old.tax != item.tax);
-        if item.tax.0 == TaxId::STANDARD
-            || item.tax.is_untaxed()
-            || written.contains(&key)
-            || checked.contains(&key)
-            || !is_new()
-        {
+    for (tax, name) in &named_taxes(change, state) {
+        let key = (RecordSection::Taxes, tax.0.clone());
+        if tax.0 == TaxId::STANDARD || tax.is_untaxed() || written.contains(&key) {
             continue;
         }
-        checked.insert(key);
 
-        let Some(taxes) = state.own_taxes_named(&item.tax)? else {
+        let Some(taxes) = state.own_taxes_named(tax)? else {
             continue;
         };
         let known = taxes.iter().flatten();
         let missing = taxes.iter().filter(|it| it.is_none()).count();
-        let (name, tax) = (&item.description, &item.tax);
         if let Some([one, other]) = known
             .array_combinations()
             .find(|[one, other]| one.is_other_tax(other))

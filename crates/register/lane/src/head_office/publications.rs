@@ -238,6 +238,12 @@ fn usable_record(
         _ => {}
     }
 
+    if let Record::Settings(settings) = &mut record {
+        for tax in settings.categories.values_mut().flat_map(|it| &mut it.tax) {
+            *tax = taxes.resolve(tax);
+        }
+    }
+
     if let Some(other) = write.currency_of_settings().filter(|it| *it != currency) {
         return Err(format!(
             "The settings have amounts in {other}, and the store's currency is {currency}. Publish \

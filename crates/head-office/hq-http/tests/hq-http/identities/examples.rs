@@ -1274,3 +1274,48 @@ async fn a_shipment_leaves_a_code_to_an_earlier_one() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_categorys_default_tax_is_each_stores_own_like_an_items() {
+    with_chain(0, async |run| {
+        for (shop, rate) in run.shops.iter_mut().zip([12, 10]) {
+            shop.import(
+                &format!("tax_id,name,rate\nliquor,Liquor,{rate}"),
+                run.now_ms,
+            );
+        }
+        let row = "item_id,description,price,tax\n7,Thing 5,9.00,liquor";
+        run.shops[0].import(row, run.now_ms);
+        let item = run.start_with("8,Thing 6,1.00,").await;
+        run.transfer(0, 1, item).await;
+        run.sync_all().await;
+
+        let own = catalog::TaxId::from("liquor");
+        let sent = own.of_store(&run.shops[0].id().mark());
+        for tax in [&own, &sent] {
+            let text = format!("[categories.spirits]\ntax = \"{tax}\"");
+            let file = vec![catalog::FilePart::Settings(text)];
+            run.submit(PublishRequest::of_files("Ada", file)).await;
+            assert_eq!(
+                run.questions.contains("stores lack (1)"),
+                *tax == own,
+                "{}",
+                run.questions
+            );
+        }
+        run.sync_all().await;
+
+        let rate = |shop: &Shop| {
+            let defaults = shop
+                .view()
+                .settings()
+                .defaults_of(&catalog::Category::parse("spirits"));
+            shop.view().tax(&defaults.tax.unwrap()).unwrap().rate
+        };
+        assert_eq!(
+            run.shops.each_ref().map(rate),
+            [12, 10, 12].map(Rate::from_percent)
+        );
+    })
+    .await;
+}
