@@ -344,6 +344,7 @@ impl Rules<'_> {
         let mut new_items = 0;
         let mut new_taxes = BTreeSet::new();
         let mut named_taxes = BTreeSet::new();
+        let mut needed_taxes = BTreeMap::new();
         let mut settings = self.view().settings();
         let is_first_publication = matches!(source, ChangeSource::Publication { after: 0, .. });
 
@@ -386,6 +387,15 @@ impl Rules<'_> {
                         None
                     };
                     notices.extend(store.describe_arrival(item, tax));
+                }
+
+                let has_new_tax = !matches!(&old, Some(Record::Item(old)) if old.tax == item.tax);
+                if has_new_tax
+                    && change.published.is_some()
+                    && !item.archived
+                    && !needed_taxes.contains_key(&item.tax)
+                {
+                    needed_taxes.insert(item.tax.clone(), item.description.clone());
                 }
 
                 // Head office does not know the law in each store, and may not know the store's latest items.
@@ -438,6 +448,12 @@ impl Rules<'_> {
             {
                 self.apply_conflict_rules(&new)?;
                 settings = new.into();
+            }
+        }
+
+        for (tax, name) in &needed_taxes {
+            if !tax.is_untaxed() && !self.view().has_row(Table::Tax, &tax.0)? {
+                notices.insert(0, exception::TaxNeeded { name, tax }.note());
             }
         }
 

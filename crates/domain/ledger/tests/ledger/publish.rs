@@ -82,6 +82,11 @@ fn applies_each_publication_once_and_in_order() {
 #[test]
 fn unusable_records_raise_an_exception_and_block_nothing() {
     let mut store = TestStore::with_lanes("a");
+    let tax = testkit::journals::tax("standard", "Sales tax", money::Rate::ZERO);
+    store
+        .edit(0, Edit::new("owner", vec![Record::Tax(tax)]))
+        .unwrap();
+
     let mut foreign = item("wine", 700, &[]);
     foreign.price = Money::from_minor(700, Currency::EUR);
     let records = vec![milk(100), Record::Item(foreign), milk(105)];

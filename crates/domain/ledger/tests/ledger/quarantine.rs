@@ -126,7 +126,11 @@ fn a_sale_with_a_quarantined_receipt_cannot_be_taken_over() {
 fn an_invalid_published_record_is_skipped_and_reported() {
     let check = |record: Record, reason: &str| {
         let mut store = TestStore::with_lanes("a");
-        let records = vec![record, priced("good", 100)];
+        let good = catalog::Item {
+            tax: "none".into(),
+            ..item("good", 100, &[])
+        };
+        let records = vec![record, Record::Item(good)];
         let edit = crate::publish::publication(&store, (1, 0), 0, records);
         store.edit(0, edit).unwrap();
         let view = store.view();

@@ -1040,6 +1040,7 @@ async fn a_tax_that_was_sent_for_some_goods_never_becomes_a_stores_general_one()
             }
         }
         assert_eq!(shop.scan("9").unwrap().tax.0, "standard");
+        assert!(shop.exceptions().contains("Thing 5 cannot be sold"));
     })
     .await;
 }
