@@ -158,6 +158,30 @@ fn back_up_a_photo(browser: &Browser, store: &Store) {
     assert!(file.starts_with(b"\xff\xd8"), "the photo is a JPEG");
 }
 
+/// Lets head office publish an item with a tax whose rate it leaves to each store.
+fn enter_a_missing_tax(browser: &Browser, lane: &Lane, chain: &Store) {
+    browser.open(&hq_link(chain));
+    upload(
+        browser,
+        "items",
+        "item_id,description,price,tax\nCG,Cigar,10.00,tobacco\n",
+    );
+    browser
+        .click("Import these changes")
+        .expect("some stores lack");
+    browser.click("Save anyway").expect("Published");
+
+    browser.open(&lane_link(lane));
+    browser.expect_at("/attention", "Cigar cannot be sold");
+    browser.expect_at("/settings/edit?group=taxes", "Enter its rate");
+    browser.click("“tobacco”, for items such as Cigar");
+    browser.submit(&[("Name", "Cigar duty"), ("Rate (%)", "30")], "Save");
+    browser.expect("Cigar duty");
+
+    block_on(lane.complete_sale("scan CG / cash"));
+    browser.expect_at("/settings/tax?id=tobacco", "Cigar duty");
+}
+
 #[test]
 #[ignore = "needs Chromium; run with --include-ignored"]
 fn an_owner_moves_in_and_joins_a_chain() {
@@ -207,4 +231,6 @@ fn an_owner_moves_in_and_joins_a_chain() {
 
     block_on(lane.complete_sale("scan LS-S / cash"));
     browser.expect_at("/reports?by=item", "Linen shirt, S 2");
+
+    enter_a_missing_tax(&browser, lane, &chain);
 }

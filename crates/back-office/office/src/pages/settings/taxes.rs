@@ -1,7 +1,10 @@
 //! Tax rates. The thresholds and holidays of an imported tax are kept when it is edited.
 
+use std::collections::BTreeMap;
+
 use catalog::{Record, TaxCategory, TaxId, TaxPart};
 use maud::{Markup, html};
+use money::Rate;
 
 use crate::form::{self, field};
 use crate::pages::promotions::read_percent;
@@ -9,6 +12,10 @@ use crate::table::{DataCell, DataTable};
 use crate::{Cx, Icon, OfficeError, PageResult, SiteRecords, t};
 
 const NAME_CHARS_MAX: usize = 60;
+/// The field that says which missing tax a new one is.
+const PURPOSE: &str = "for";
+/// The choice that it is none of them. No id looks like this.
+const ANOTHER_TAX: &str = "+";
 
 pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
     let title = "settings-tax-rates";
@@ -17,22 +24,33 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
         .numeric("settings-tax-rate")
         .numeric("nav-items");
 
+    let count_items = |tax: &TaxId| {
+        let items = records.items.values();
+        items.filter(|it| it.tax == *tax && !it.archived).count()
+    };
+
     for tax in records.taxes.values() {
         let note = if tax.included {
             t!(cx, "settings-tax-included")
         } else {
             t!(cx, "settings-tax-added")
         };
-        let items = records
-            .items
-            .values()
-            .filter(|it| it.tax == tax.id && !it.archived);
         table.row([
             DataCell::text(&tax.name)
                 .link(&cx.link_to("/settings/tax", &tax.id.0))
                 .note(&note),
             DataCell::number(cx, tax.rate.to_string().replace('%', "")),
-            DataCell::number(cx, items.count()),
+            DataCell::number(cx, count_items(&tax.id)),
+        ]);
+    }
+
+    for (id, label) in missing_taxes(cx, records) {
+        table.row([
+            DataCell::text(&label)
+                .link(&cx.link_with("/settings/tax", PURPOSE, &id))
+                .note(&t!(cx, "settings-tax-needs-rate")),
+            DataCell::text(""),
+            DataCell::number(cx, count_items(&id.as_str().into())),
         ]);
     }
 
@@ -40,10 +58,54 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
     cx.card_with_aside(title, add, table)
 }
 
-/// Returns whether a chain's items are waiting for a general tax. They cannot be sold without one, even one of zero.
-fn lacks_general_tax(records: &SiteRecords) -> bool {
-    let standard = TaxId::from(TaxId::STANDARD);
-    !records.taxes.contains_key(&standard) && records.items.values().any(|it| it.tax == standard)
+/// Returns each tax that items or categories name but that has no rate here, with a label. A chain's items cannot be sold
+/// without theirs, even if its rate is zero.
+fn missing_taxes(cx: &Cx, records: &SiteRecords) -> Vec<(String, String)> {
+    let on_sale = records.items.values().filter(|it| !it.archived);
+    let mut users = BTreeMap::new();
+    for item in on_sale.filter(|it| !records.taxes.contains_key(&it.tax)) {
+        users
+            .entry(&item.tax)
+            .or_insert_with(|| item.description.clone());
+    }
+    for (category, defaults) in &records.settings.categories {
+        if let Some(tax) = defaults
+            .tax
+            .as_ref()
+            .filter(|it| !records.taxes.contains_key(it))
+        {
+            users.entry(tax).or_insert_with(|| category.to_string());
+        }
+    }
+
+    let labeled = users
+        .into_iter()
+        .filter(|(tax, _)| !tax.is_untaxed())
+        .map(|(tax, name)| {
+            let label = if tax.0 == TaxId::STANDARD {
+                t!(cx, "settings-tax-general", name = name)
+            } else {
+                t!(cx, "settings-tax-missing", tax = tax.0.clone(), name = name)
+            };
+            (tax.0.clone(), label)
+        });
+    labeled.collect()
+}
+
+/// Reads the id of a new tax, which is that of a missing one if the owner says so.
+fn read_new_id(cx: &Cx, records: &SiteRecords, rate: Rate) -> Option<TaxId> {
+    let missing = missing_taxes(cx, records);
+    if missing.is_empty() || cx.param(PURPOSE) == ANOTHER_TAX {
+        let taxes = Vec::from_iter(records.taxes.values().cloned());
+        return Some(TaxId::for_added(&taxes, rate, &cx.form_id()));
+    }
+
+    cx.read(PURPOSE, "items-bad-choice", |text| {
+        missing
+            .iter()
+            .any(|(id, _)| id == text)
+            .then(|| text.into())
+    })
 }
 
 fn read(cx: &Cx, records: &SiteRecords, old: Option<&TaxCategory>) -> Option<TaxCategory> {
@@ -60,11 +122,9 @@ fn read(cx: &Cx, records: &SiteRecords, old: Option<&TaxCategory>) -> Option<Tax
         })?
     };
 
-    let taxes = Vec::from_iter(records.taxes.values().cloned());
     let id = match old {
         Some(old) => old.id.clone(),
-        None if cx.has("general") && lacks_general_tax(records) => TaxId::STANDARD.into(),
-        None => TaxId::for_added(&taxes, rate, &cx.form_id()),
+        None => read_new_id(cx, records, rate)?,
     };
     Some(TaxCategory {
         id,
@@ -99,11 +159,18 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
         }
     }
 
-    let percent = |rate: money::Rate| cx.locale.format_decimal(rate).replace('%', "");
+    let percent = |rate: Rate| cx.locale.format_decimal(rate).replace('%', "");
     let parts = old.map_or(&[][..], |it| &it.parts);
     let is_included = old
         .or(records.taxes.values().max_by_key(|it| it.rate))
         .is_some_and(|it| it.included);
+
+    // Nothing is chosen at first, because the wrong choice would charge this rate on other goods.
+    let mut purposes = missing_taxes(cx, &records);
+    if !purposes.is_empty() {
+        purposes.insert(0, Default::default());
+        purposes.push((ANOTHER_TAX.to_owned(), t!(cx, "settings-tax-another")));
+    }
 
     let fields = html! {
         (field(cx, "name", "settings-tax-name").value(old.map_or("", |it| &it.name)))
@@ -112,8 +179,8 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
             (field(cx, &format!("rate{at}"), format!("{} (%)", part.name)).decimal().value(percent(part.rate)))
         }
         (field(cx, "included", "settings-tax-included").checkbox(is_included))
-        @if old.is_none() && lacks_general_tax(&records) {
-            (field(cx, "general", "settings-tax-general").checkbox(cx.is_one_store()))
+        @if old.is_none() && !purposes.is_empty() {
+            (field(cx, PURPOSE, "settings-tax-purpose").select(purposes).value(cx.param(PURPOSE)))
         }
         (form::buttons(cx, "form-save", &back))
     };
