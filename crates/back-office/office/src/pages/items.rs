@@ -130,7 +130,14 @@ fn department_options(records: &SiteRecords) -> Vec<(String, String)> {
 
 fn tax_options(cx: &Cx, records: &SiteRecords) -> Vec<(String, String)> {
     let label = |tax: &catalog::TaxCategory| {
-        format!("{} ({})", tax.name, cx.locale.format_percent(tax.rate))
+        let rate = cx.locale.format_percent(tax.rate);
+        let is_namesake = |it: &&catalog::TaxCategory| (&it.name, it.rate) == (&tax.name, tax.rate);
+
+        if records.taxes.values().filter(is_namesake).count() > 1 {
+            format!("{} ({rate}, {})", tax.name, tax.id)
+        } else {
+            format!("{} ({rate})", tax.name)
+        }
     };
     records
         .taxes
