@@ -153,7 +153,8 @@ fn ambiguity(row: &RowPatch, scope: &PublishScope, records: &dyn Reference) -> O
     let own = records
         .current_item(&store.tag().id(number))
         .filter(|it| !it.archived)?;
-    let chains = records.item(&number.into()).filter(|it| {
+    let adopted = || records.item(&records.other_stores_item(number)?);
+    let chains = records.item(&number.into()).or_else(adopted).filter(|it| {
         it.id != own.id && !it.is_same_goods(&own) && it.description != row.get("description")
     })?;
     Some(format!(

@@ -1320,3 +1320,22 @@ async fn a_categorys_default_tax_is_each_stores_own_like_an_items() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_number_that_an_adopted_item_shares_with_a_stores_own_reprices_neither() {
+    with_chain(0, async |run| {
+        run.shops[1].import(&format!("{HEADER}\n7,Thing 6,1.80,"), run.now_ms);
+        let item = run.start_with("7,Thing 5,1.50,").await;
+        run.adopt(0, item).await;
+        run.sync_all().await;
+
+        let mut request = PublishRequest::of_files("Ada", rows("item_id,price\n7,1.60"));
+        request.scopes = vec![PublishScope::Store(run.shops[1].id())];
+        let outcome = run.hq.publish(request, run.now_ms).await.unwrap();
+        run.sync_all().await;
+
+        assert!(outcome.preview.skipped.examples[0].contains("is both the chain's Thing 5"));
+        assert_eq!(run.price_in(1, "7"), Some(180));
+    })
+    .await;
+}
