@@ -129,6 +129,7 @@ publishing-change = Änderung
 publishing-changes = Änderungen
 publishing-decline = Ablehnen
 publishing-declined = Die Änderung wird nicht veröffentlicht.
+publishing-repeated = Die Artikel bleiben im Verkauf, soweit eine spätere Veröffentlichung sie wiederholt. Um das zu beenden, ziehen Sie auch diese zurück: { $numbers }.
 publishing-differing = Filialen, die einen anderen Wert behalten ({ $count }): { $stores }.
 publishing-differs = Behält einen anderen Wert
 publishing-history = Verlauf

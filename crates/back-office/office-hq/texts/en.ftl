@@ -129,6 +129,7 @@ publishing-change = Change
 publishing-changes = Changes
 publishing-decline = Decline
 publishing-declined = The change will not be published.
+publishing-repeated = Its items stay on sale where a later publication repeats them. To end that, withdraw these too: { $numbers }.
 publishing-differing = Stores that keep another value ({ $count }): { $stores }.
 publishing-differs = Keeps another value
 publishing-history = History

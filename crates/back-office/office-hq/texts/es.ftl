@@ -129,6 +129,7 @@ publishing-change = Cambio
 publishing-changes = Cambios
 publishing-decline = Rechazar
 publishing-declined = El cambio no se publicará.
+publishing-repeated = Sus artículos siguen a la venta donde una publicación posterior los repite. Para evitarlo, retire también estas: { $numbers }.
 publishing-differing = Tiendas que mantienen otro valor ({ $count }): { $stores }.
 publishing-differs = Mantiene otro valor
 publishing-history = Historial

@@ -129,6 +129,7 @@ publishing-change = Modification
 publishing-changes = Modifications
 publishing-decline = Refuser
 publishing-declined = La modification ne sera pas publiée.
+publishing-repeated = Ses articles restent en vente là où une publication ultérieure les reprend. Pour y mettre fin, retirez aussi celles-ci : { $numbers }.
 publishing-differing = Magasins qui gardent une autre valeur ({ $count }) : { $stores }.
 publishing-differs = Garde une autre valeur
 publishing-history = Historique

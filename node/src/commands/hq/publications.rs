@@ -78,9 +78,21 @@ fn store_line(store: &PublicationProgress) -> String {
 
 pub fn withdraw(args: &HqWithdrawArgs) -> Result<Report> {
     let path = format!("/v1/publications/{}/withdrawal", args.number);
-    let WithdrawalOutcome { number } = args.office.post(&path, &())?;
-    let text = format!("Withdrawn. Publication {number} restores the previous values.");
-    Ok(Report::ok(text, json!({ "number": number })))
+    let WithdrawalOutcome {
+        number,
+        repeated_by,
+    } = args.office.post(&path, &())?;
+
+    let mut text = format!("Withdrawn. Publication {number} restores the previous values.");
+    for later in &repeated_by {
+        text += &format!(
+            "\nIts items stay on sale where publication {later} repeats them. To end that, withdraw it too."
+        );
+    }
+    Ok(Report::ok(
+        text,
+        json!({ "number": number, "repeated_by": repeated_by }),
+    ))
 }
 
 /// Returns the id of each store that is given by its name or id. A name selects a revoked store only if no

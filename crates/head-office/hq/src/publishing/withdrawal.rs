@@ -21,6 +21,9 @@ use crate::{HeadOffice, Result, bail};
 pub struct WithdrawalOutcome {
     /// The publication that restores the previous values.
     pub number: u64,
+    /// The later publications that repeat items which this one created. Those items stay on sale until these are
+    /// withdrawn too.
+    pub repeated_by: BTreeSet<u64>,
 }
 
 /// Returns the writes by which stores may have taken the codes of a publication, or of the later `edits` that end with
@@ -122,17 +125,33 @@ fn protects_a_stores_item(edit: &ScopedWrite) -> bool {
     is_for_its_store || (item.is_from_a_store() && restricts_sale && !edit.creates())
 }
 
+/// Returns the later publications that keep items on sale which `void` has created.
+fn repeating_publications(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<BTreeSet<u64>> {
+    let created = Vec::from_iter(void.iter().filter(|it| is_creation(it)));
+    let standing = slots::standing(tx, created.iter().map(|it| &it.key))?;
+
+    let mut numbers = BTreeSet::new();
+    for first in created {
+        let repeats = standing
+            .get(&first.key)
+            .into_iter()
+            .flatten()
+            .filter(|it| is_creation(it) && it.write.origin > first.write.origin);
+        numbers.extend(repeats.map(|it| it.write.origin));
+    }
+    Ok(numbers)
+}
+
+/// Returns whether a write can have given several stores a new item. One for a single store may only repeat that store's.
+fn is_creation(it: &ScopedWrite) -> bool {
+    it.key.0 == RecordSection::Items && it.creates() && !matches!(it.scope, PublishScope::Store(_))
+}
+
 /// Ends and returns the later edits of each item that the chain no longer has without `void`. They would otherwise apply
 /// to the stores' own goods that were merged into it, which may be something else.
 fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedWrite>> {
     let is_stated = |it: &&ScopedWrite| !matches!(it.record, RecordWrite::Implied(_));
-    // A write to one store may only repeat that store's own item.
-    let is_creation = |it: &&ScopedWrite| {
-        it.key.0 == RecordSection::Items
-            && it.creates()
-            && !matches!(it.scope, PublishScope::Store(_))
-    };
-    let mut created = Vec::from_iter(void.iter().filter(is_creation));
+    let mut created = Vec::from_iter(void.iter().filter(|it| is_creation(it)));
 
     // An item stays if an earlier publication has created it, or a later one has repeated all of it.
     let standing = slots::standing(tx, created.iter().map(|it| &it.key))?;
@@ -235,6 +254,7 @@ impl HeadOffice {
 
             mark_withdrawn(tx, &void)?;
             let edits = withdraw_later_edits(tx, &void)?;
+            let repeated_by = repeating_publications(tx, &void)?;
             tx.audit(
                 &actor.name,
                 "withdraw",
@@ -265,6 +285,7 @@ impl HeadOffice {
             lock.append(&withdrawal, &writes, &[])?;
             Ok(WithdrawalOutcome {
                 number: withdrawal.number,
+                repeated_by,
             })
         })
         .await

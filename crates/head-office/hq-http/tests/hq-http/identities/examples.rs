@@ -1339,3 +1339,22 @@ async fn a_number_that_an_adopted_item_shares_with_a_stores_own_reprices_neither
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_withdrawal_names_the_publication_that_keeps_its_items_on_sale() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+        let first = run.publish(format!("{HEADER}\n9,Thing 6,2.00,")).await;
+        let second = run.publish(format!("{HEADER}\n9,Thing 6 new,2.10,")).await;
+        let actor = admin::Actor::unrestricted("Ada");
+
+        for (number, later, price) in [(first, second, Some(210)), (second, None, None)] {
+            let outcome = run.hq.withdraw(number.unwrap(), &actor, run.now_ms).await;
+            run.sync_all().await;
+
+            assert_eq!(outcome.unwrap().repeated_by, BTreeSet::from_iter(later));
+            assert_eq!(run.price_in(1, "9"), price);
+        }
+    })
+    .await;
+}
