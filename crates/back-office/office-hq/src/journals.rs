@@ -6,7 +6,7 @@ use office::host::JournalHost;
 use office::{Cx, OfficeResult};
 use reports::RowRange;
 
-use crate::{ChainOffice, stores_in_scope, wait};
+use crate::{ChainOffice, publish_scope, wait};
 
 impl JournalHost for ChainOffice {
     fn books(
@@ -16,7 +16,7 @@ impl JournalHost for ChainOffice {
         last: BusinessDay,
         range: RowRange,
     ) -> OfficeResult<Vec<StoreBooks>> {
-        let stores = stores_in_scope(cx)?;
+        let stores = wait(self.hq.stores_with_books(publish_scope(cx)))?;
         let selected = stores.iter().skip(range.offset).take(range.limit);
         selected
             .map(|it| wait(self.hq.books(it.store, Some(first), Some(last))))
@@ -29,7 +29,7 @@ impl JournalHost for ChainOffice {
         day: Option<BusinessDay>,
         range: RowRange,
     ) -> OfficeResult<Vec<StoreLiabilities>> {
-        let stores = stores_in_scope(cx)?;
+        let stores = wait(self.hq.stores_with_books(publish_scope(cx)))?;
         let selected = stores.iter().skip(range.offset).take(range.limit);
         selected
             .map(|it| wait(self.hq.liabilities(it.store, day)))

@@ -82,7 +82,7 @@ impl From<PublishScope> for String {
     }
 }
 
-/// A store that has not been revoked.
+/// A store of the chain. Only its books outlast its revocation.
 #[derive(Clone, Debug)]
 pub struct ScopeStore {
     pub store: StoreId,
@@ -123,6 +123,15 @@ impl ScopeStore {
             PublishScope::Store(store) => vec![ScopeStore::load(tx, *store)?],
             _ => ScopeStore::all(tx)?,
         };
+        stores.retain(|store| store.scopes().contains(scope));
+        Ok(stores)
+    }
+
+    /// Returns the stores in a scope, including those that have been revoked.
+    pub(super) fn with_books(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<ScopeStore>> {
+        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms, last_seen_ms
+                   FROM store ORDER BY store";
+        let mut stores: Vec<ScopeStore> = tx.fetch(sql, params![])?;
         stores.retain(|store| store.scopes().contains(scope));
         Ok(stores)
     }
@@ -169,6 +178,15 @@ impl ScopeStore {
 }
 
 impl crate::HeadOffice {
+    /// Returns the stores whose books belong to a scope, ordered by name. That includes those that have closed for good.
+    pub async fn stores_with_books(&self, scope: PublishScope) -> Result<Vec<ScopeStore>> {
+        let mut stores = self
+            .read(move |tx| ScopeStore::with_books(tx, &scope))
+            .await?;
+        stores.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok(stores)
+    }
+
     /// Returns the stores in a scope, ordered by name.
     pub async fn stores_in(&self, scope: PublishScope) -> Result<Vec<ScopeStore>> {
         let mut stores = match self.read(move |tx| ScopeStore::in_scope(tx, &scope)).await {

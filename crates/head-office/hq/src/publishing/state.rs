@@ -61,9 +61,11 @@ pub(super) fn resolve_settings(slots: &Slots, defaults: Settings, now_ms: u64) -
     Arc::new(settings)
 }
 
-/// Returns a store's settings without the changes that have a start time.
+/// Returns a store's settings without the changes that have a start time. The store may have been revoked.
 pub(crate) fn latest_settings(tx: &Tx<'_>, store: StoreId) -> Result<Arc<Settings>> {
-    Ok(ScopeState::load(tx, &PublishScope::Store(store), 0)?.settings)
+    let scope = PublishScope::Store(store);
+    let stores = ScopeStore::with_books(tx, &scope)?;
+    Ok(ScopeState::of_stores(tx, &scope, stores, 0)?.settings)
 }
 
 /// Implements lookups of [`Reference`] by a method `find(section, id)`.
@@ -108,7 +110,15 @@ macro_rules! all {
 
 impl<'a> ScopeState<'a> {
     pub fn load(tx: &'a Tx<'a>, scope: &PublishScope, now_ms: u64) -> Result<ScopeState<'a>> {
-        let stores = ScopeStore::in_scope(tx, scope)?;
+        ScopeState::of_stores(tx, scope, ScopeStore::in_scope(tx, scope)?, now_ms)
+    }
+
+    fn of_stores(
+        tx: &'a Tx<'a>,
+        scope: &PublishScope,
+        stores: Vec<ScopeStore>,
+        now_ms: u64,
+    ) -> Result<ScopeState<'a>> {
         let sample = stores.iter().min_by_key(|store| store.enrolled_ms);
         let mut defaults = sample.map(ScopeStore::default_settings).unwrap_or_default();
 
@@ -116,7 +126,7 @@ impl<'a> ScopeState<'a> {
         let lineage = match scope {
             PublishScope::Chain => vec![PublishScope::Chain],
             PublishScope::Region(_) => vec![PublishScope::Chain, scope.clone()],
-            PublishScope::Store(store) => ScopeStore::load(tx, *store)?.scopes().into(),
+            PublishScope::Store(_) => stores.iter().flat_map(ScopeStore::scopes).collect(),
         };
         let mut scopes = lineage.into_iter().map(String::from);
         let mut state = ScopeState {

@@ -1358,3 +1358,22 @@ async fn a_withdrawal_names_the_publication_that_keeps_its_items_on_sale() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_store_that_has_closed_for_good_stays_in_the_books() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+        let store = run.shops[0].id();
+        let actor = admin::Actor::unrestricted("Ada");
+        run.hq
+            .revoke(&actor, store, None, run.now_ms)
+            .await
+            .unwrap();
+
+        let stores = run.hq.stores_with_books(PublishScope::Chain).await.unwrap();
+        assert!(stores.iter().any(|it| it.store == store));
+        assert_eq!(run.hq.books(store, None, None).await.unwrap().store, store);
+        assert_eq!(run.hq.liabilities(store, None).await.unwrap().store, store);
+    })
+    .await;
+}
