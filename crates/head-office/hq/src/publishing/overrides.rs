@@ -8,8 +8,7 @@ use admin::Question;
 use catalog::{Record, RecordSection, Reference, TaxId};
 use itertools::Itertools;
 
-use super::plan::held;
-use super::slots::{ScopedWrite, Standing};
+use super::slots::ScopedWrite;
 use super::state::ScopeState;
 use crate::Result;
 
@@ -18,20 +17,16 @@ const TERMS: [&str; 4] = [Record::PRICE, "tax", "age_min", "deposit"];
 /// The number of the stores' own records that are examined. Any others get one general question.
 const EXAMINED_MAX: usize = 5000;
 
-/// Returns the fields to which a write gives a new value. Repeating a value is meant to overrule the stores.
-fn new_fields(new: &ScopedWrite, standing: &Standing, zone: &str) -> Vec<&'static str> {
-    let earlier = standing.get(&new.key).map_or(&[][..], Vec::as_slice);
+/// Returns the fields that a write states. Even a value that head office merely repeats overrules the stores.
+fn stated_fields(new: &ScopedWrite) -> Vec<&'static str> {
     let fields: &[&str] = match new.key.0 {
         RecordSection::Items => &TERMS,
         RecordSection::Taxes => &[Record::WHOLE],
         _ => &[],
     };
 
-    let is_new = |field: &&str| {
-        let old = held(earlier, &new.scope, field, &new.write, zone);
-        new.record.states(field) && old.is_none_or(|old| !old.agrees(&new.record, field))
-    };
-    fields.iter().copied().filter(is_new).collect()
+    let stated = fields.iter().filter(|field| new.record.states(field));
+    stated.copied().collect()
 }
 
 /// Returns how far a value falls. The question names the largest fall in each field.
@@ -60,18 +55,14 @@ fn describe(record: &Record, store: &ScopeState<'_>) -> [String; 2] {
     }
 }
 
-pub(super) fn review(
-    writes: &[ScopedWrite],
-    standing: &Standing,
-    state: &ScopeState<'_>,
-) -> Result<Vec<Question>> {
+pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Vec<Question>> {
     if state.stores.len() < 2 {
         return Ok(Vec::new());
     }
 
     let mut changed = BTreeMap::new();
     for write in writes.iter().filter(|it| it.is_set()) {
-        let fields = new_fields(write, standing, &state.settings.time_zone);
+        let fields = stated_fields(write);
         if !fields.is_empty() {
             changed.insert(&write.key, (write, fields));
         }

@@ -424,11 +424,8 @@ impl PublishPlan {
         let mut standing = slots::standing(tx, writes.iter().map(|it| &it.key))?;
         let first = self.writes.len();
         let outcomes = self.add_writes(request, writes, &standing, &state)?;
-        self.questions.extend(super::overrides::review(
-            &self.writes[first..],
-            &standing,
-            &state,
-        )?);
+        self.questions
+            .extend(super::overrides::review(&self.writes[first..], &state)?);
         self.standing.append(&mut standing);
 
         for note in &files.omissions {

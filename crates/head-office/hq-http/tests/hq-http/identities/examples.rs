@@ -1377,3 +1377,24 @@ async fn a_store_that_has_closed_for_good_stays_in_the_books() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn repeating_a_price_that_a_store_has_changed_is_questioned() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+        let catalog = format!("{HEADER}\n9,Thing 6,2.00,");
+        run.publish(catalog.clone()).await;
+        run.sync_all().await;
+        run.shops[1].import("item_id,price\n9,2.40", run.now_ms);
+        run.sync_all().await;
+
+        run.publish(catalog).await;
+
+        assert!(
+            run.questions.contains("Thing 6 goes from 2.40"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
