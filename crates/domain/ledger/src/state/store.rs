@@ -219,7 +219,12 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn taxes(&self) -> Result<Vec<TaxCategory>> {
-        self.list_rows(Table::Tax)
+        let stored: Vec<TaxCategory> = self.list_rows(Table::Tax)?;
+        let in_effect = stored.iter().map(|tax| {
+            let own = stored.iter().find(|own| own.stands_for(tax));
+            own.map_or_else(|| tax.clone(), |own| own.with_id(&tax.id))
+        });
+        Ok(in_effect.collect())
     }
 
     pub fn invitation(&self, id: InvitationId) -> Result<Option<InvitationRecord>> {
@@ -487,9 +492,14 @@ impl Reference for StoreView<'_> {
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
-        match self.in_layer(Record::Tax(self.look_up(Table::Tax, &id.0)?)) {
-            Record::Tax(tax) => Some(tax),
-            _ => None,
+        let Record::Tax(tax) = self.in_layer(Record::Tax(self.look_up(Table::Tax, &id.0)?)) else {
+            return None;
+        };
+
+        // The store may set up its own version of a tax after another store's has come with an item.
+        match id.at_home().and_then(|own| self.tax(&own)) {
+            Some(own) if own.stands_for(&tax) => Some(own.with_id(id)),
+            _ => Some(tax),
         }
     }
 

@@ -341,6 +341,15 @@ impl TaxId {
 }
 
 impl TaxCategory {
+    /// Returns this tax under another id.
+    #[must_use]
+    pub fn with_id(&self, id: &TaxId) -> TaxCategory {
+        TaxCategory {
+            id: id.clone(),
+            ..self.clone()
+        }
+    }
+
     /// Returns whether two taxes with one id are for different goods. One tax may have another rate in each store.
     pub fn is_other_tax(&self, other: &TaxCategory) -> bool {
         self.rate != other.rate && crate::fold_text(&self.name) != crate::fold_text(&other.name)
