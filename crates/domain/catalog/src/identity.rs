@@ -238,7 +238,10 @@ impl dyn Reference + '_ {
         let mut own_holders = holders
             .filter(|id| numbered.id.is_from_a_store() || own.is_some_and(|own| own.owns(id)))
             .filter_map(|id| self.current_item(&id));
-        own_holders.find(|item| !item.archived).or(Some(numbered))
+
+        // A leftover label of an archived item must not sell the chain's goods with that number.
+        let on_sale = own_holders.find(|item| !item.archived);
+        on_sale.or(own_item).or(Some(numbered))
     }
 }
 

@@ -168,7 +168,7 @@ impl StoreView<'_> {
                 Some(own) if may_merge && own.is_same_goods(chains) => {
                     found.push(Counterpart::Duplicate(own))
                 }
-                Some(own) if self.is_own(&id) && !own.archived => {
+                Some(own) if self.is_own(&id) && (!own.archived || own.id.number() == code) => {
                     namesake = Some(Counterpart::Namesake { own, code })
                 }
                 _ => {}

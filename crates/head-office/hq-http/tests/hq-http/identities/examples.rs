@@ -1419,3 +1419,24 @@ async fn a_tax_that_a_store_sets_up_later_replaces_the_one_that_an_item_has_brou
     })
     .await;
 }
+
+#[tokio::test]
+async fn the_label_of_an_archived_item_does_not_sell_the_chains_with_its_number() {
+    with_chain(0, async |run| {
+        let own = run.start_with("7,Thing 5,25.00,").await;
+        run.publish(format!("{HEADER}\n7,Thing 6,3.00,")).await;
+        run.sync_all().await;
+
+        run.shops[0].import(
+            &format!("item_id,archived\n{},yes", own.id.exact_code()),
+            run.now_ms,
+        );
+
+        assert_eq!(
+            [0, 1].map(|shop| run.price_in(shop, "7")),
+            [None, Some(300)]
+        );
+        assert_eq!(run.price_in(0, &ItemId::from("7").exact_code()), Some(300));
+    })
+    .await;
+}
