@@ -27,6 +27,9 @@ pub(super) const SHARED_CODE_PREFIX: &[u8] = b"shared-code/";
 /// Starts the key of each number under which several items are the same goods.
 const COPY_PREFIX: &[u8] = b"copied-item/";
 
+/// The attribute of another store's item whose barcode or PLU code was left to an item here. It holds that item's id.
+pub const CODE_HOLDER_ATTRIBUTE: &str = "code_holder";
+
 /// An item of the store's own that an item of the chain meets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Counterpart {
@@ -178,12 +181,20 @@ impl StoreView<'_> {
         Ok(found)
     }
 
-    /// Says what a manager must check about another store's item: a number that sells other goods here, and a tax that
-    /// came with it.
+    /// Says what a manager must check about another store's item: a number or a code that sells other goods here, and a tax
+    /// that came with it.
     pub(super) fn describe_arrival(&self, item: &Item, new_tax: Option<TaxCategory>) -> Vec<Note> {
-        let code = item.id.number();
-        let holder = self.item_by_code(&ItemCode::internal(code));
-        let namesake = holder.filter(|_| !item.has_barcode()).map(|own| {
+        let by_code = || {
+            let own = self.item(&item.selling.attributes.get(CODE_HOLDER_ATTRIBUTE)?.into())?;
+            Some((own.codes.iter().map(ItemCode::to_printed).join(" / "), own))
+        };
+        let by_number = || {
+            let number = item.id.number();
+            let own = self.item_by_code(&ItemCode::internal(number))?;
+            (!item.has_barcode()).then(|| (number.to_owned(), own))
+        };
+
+        let namesake = by_code().or_else(by_number).map(|(code, own)| {
             exception::LabelTaken {
                 code,
                 ours: &own.description,

@@ -200,6 +200,19 @@ fn can_join(shipped: &Item, own: &Item) -> bool {
     own.is_same_goods(shipped) && (lower == 0 || one.max(other) * 100 <= lower * (100 + percent))
 }
 
+/// Leaves each code of a shipped item to the receiver's item that has it. The receiver learns of that from an attribute.
+fn give_up_taken_codes(item: &mut Item, receiver: &ScopeState<'_>) {
+    let Some(holder) = item.codes.iter().find_map(|it| receiver.item_by_code(it)) else {
+        return;
+    };
+    item.codes.retain(|it| receiver.item_by_code(it).is_none());
+
+    let own = item.selling.attributes.iter();
+    let mut all = BTreeMap::from_iter(own.map(|(name, value)| (name.clone(), value.clone())));
+    all.insert(ledger::CODE_HOLDER_ATTRIBUTE.to_owned(), holder.id.0);
+    item.selling.attributes = all.into();
+}
+
 /// Returns the sender's own items that the receiver lacks, with whatever they need.
 fn missing_records(
     tx: &Tx<'_>,
@@ -245,8 +258,7 @@ fn missing_records(
             item.selling.replaced_by = Some(same.id);
             item.codes.clear();
         }
-        item.codes
-            .retain(|code| receiver.item_by_code(code).is_none());
+        give_up_taken_codes(&mut item, &receiver);
 
         records.extend(prerequisites(&mut item, &sender)?);
         records.push(Record::Item(item));

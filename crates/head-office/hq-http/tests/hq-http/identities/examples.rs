@@ -1270,6 +1270,12 @@ async fn a_shipment_leaves_a_code_to_an_earlier_one() {
             run.sync_all().await;
 
             assert_eq!(run.price_in(2, code), Some(100));
+            let told = run.shops[2].exceptions();
+            assert_eq!(
+                told.contains("which sells Thing 5 here"),
+                thing == 6,
+                "{told}"
+            );
             assert_eq!(run.price_in(2, &second.id.exact_code()), Some(arrives_at));
         })
         .await;
