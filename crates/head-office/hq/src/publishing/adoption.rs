@@ -188,6 +188,7 @@ fn can_join(shipped: &Item, own: &Item) -> bool {
         .flat_map(|it| &it.codes)
         .any(catalog::ItemCode::is_universal)
         || admin::is_generated_number(own.id.number())
+        || shipped.age_min != own.age_min
     {
         return false;
     } else {

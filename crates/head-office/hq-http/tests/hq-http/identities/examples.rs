@@ -1446,3 +1446,19 @@ async fn the_label_of_an_archived_item_does_not_sell_the_chains_with_its_number(
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_shipment_keeps_its_age_check_beside_a_namesake_without_one() {
+    with_chain(0, async |run| {
+        run.shops[0].import(&format!("{HEADER},age_min\n7,Thing 5,4.00,,21"), run.now_ms);
+        run.shops[1].import(&format!("{HEADER}\n7,Thing 5,4.00,"), run.now_ms);
+        let item = run.start_with("8,Thing 6,1.00,").await;
+
+        run.transfer(0, 1, item.clone()).await;
+        run.sync_all().await;
+
+        let arrived = run.shops[1].scan(&item.id.exact_code()).unwrap();
+        assert_eq!(arrived.age_min, Some(21));
+    })
+    .await;
+}
