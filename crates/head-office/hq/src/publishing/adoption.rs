@@ -1,7 +1,7 @@
 //! Brings the records that one store has created to others: to a whole scope when an operator adopts one, and to the
 //! receiver of a transfer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::AdminState;
 use catalog::{
@@ -32,7 +32,10 @@ const SAME_NAME_PERCENT_MAX: i128 = 25;
 
 /// Returns the department and the tax without which a store cannot sell an item. The general tax is each store's own.
 /// Any other that the store has set up gets an id that is unique in the chain, also in `item`.
+/// A kit takes on the minimum age of its components, which may have one only in its own store.
 fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>> {
+    item.age_min = age_with_components(item, source);
+
     let mut records = Vec::from_iter(source.department(&item.department).map(Record::Department));
     let Some(mut tax) = source
         .tax(&item.tax)
@@ -60,6 +63,23 @@ fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>
 
     records.push(Record::Tax(tax));
     Ok(records)
+}
+
+/// Returns the highest minimum age of an item and of its components at any depth.
+fn age_with_components(item: &Item, source: &dyn Reference) -> Option<u8> {
+    let mut age_min = item.age_min;
+    let mut waiting = item.selling.kit.clone();
+    let mut seen = BTreeSet::new();
+
+    while let Some(part) = waiting.pop() {
+        if seen.insert(part.item.clone())
+            && let Some(component) = source.current_item(&part.item)
+        {
+            age_min = age_min.max(component.age_min);
+            waiting.extend(component.selling.kit);
+        }
+    }
+    age_min
 }
 
 /// Returns the stores' own items that are sold with an item, as part of it or in its place.

@@ -1462,3 +1462,25 @@ async fn a_shipment_keeps_its_age_check_beside_a_namesake_without_one() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_kit_keeps_an_age_check_that_its_component_has_only_in_its_own_store() {
+    with_chain(0, async |run| {
+        let can = format!("10,Thing 0,2.00,{}", BARCODES[0]);
+        run.shops[0].import(&format!("{HEADER},age_min\n{can},21"), run.now_ms);
+        run.shops[0].import(
+            "item_id,description,price,kit\n11,Thing 5,10.00,10 x 6",
+            run.now_ms,
+        );
+        run.publish(format!("{HEADER}\n5001,Thing 0,2.20,{}", BARCODES[0]))
+            .await;
+        run.start_with("8,Thing 6,1.00,").await;
+
+        let kit = run.shops[0].scan("11").unwrap();
+        run.transfer(0, 1, kit).await;
+        run.sync_all().await;
+
+        assert_eq!(run.shops[1].scan("11").unwrap().age_min, Some(21));
+    })
+    .await;
+}
