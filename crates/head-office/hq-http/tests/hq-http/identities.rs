@@ -718,10 +718,19 @@ async fn run_sequence(run: &mut Run) {
         }
     }
 
+    let tags = run.shops.each_ref().map(|it| it.id().tag());
     for shop in run.shops.iter_mut().filter(|it| it.is_enrolled) {
         shop.sync(&run.hq, run.now_ms + 1000).await;
         for (number, thing) in &run.published {
-            let sold = shop.scan(&ItemId::from(*number).exact_code());
+            // While a chain has one store, a row with the number and name of that store's item publishes that item.
+            let adopted = || {
+                let ids = tags.iter().map(|tag| tag.id::<ItemId>(number));
+                let mut items = ids.filter_map(|id| shop.scan(&id.exact_code()));
+                items.find(|it| *thing == LOOSE_THING && thing_of(it) == LOOSE_THING)
+            };
+            let sold = shop
+                .scan(&ItemId::from(*number).exact_code())
+                .or_else(adopted);
             assert_eq!(
                 sold.as_ref().map(thing_of),
                 Some(*thing),
