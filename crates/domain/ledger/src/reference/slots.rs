@@ -119,28 +119,31 @@ fn winner<'a>(writes: &[&'a Write], rule: ConflictRule) -> Option<&'a Write> {
         .or(own)
 }
 
-/// The writes to one record that still matter, in ascending order.
+/// The writes to one record that still matter.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(transparent)]
-pub(crate) struct RecordHistory(Vec<Write>);
+pub(crate) struct RecordHistory {
+    /// In ascending order.
+    writes: Vec<Write>,
+}
 
 impl RecordHistory {
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.writes.is_empty()
     }
 
     pub fn has_published(&self) -> bool {
-        self.0.iter().any(|it| it.by.layer().is_some())
+        self.writes.iter().any(|it| it.by.layer().is_some())
     }
 
     pub fn has_own(&self) -> bool {
-        self.0
+        self.writes
             .iter()
             .any(|it| matches!(it.by, Writer::Own(revision) if revision.ms > 0))
     }
 
     fn writes_to(&self, field: &str) -> Vec<&Write> {
-        self.0.iter().filter(|it| it.covers(field)).collect()
+        self.writes.iter().filter(|it| it.covers(field)).collect()
     }
 
     pub fn writer(&self, field: &str, rule: ConflictRule) -> Option<Writer> {
@@ -166,7 +169,7 @@ impl RecordHistory {
     /// Moves `revision` above every write to a field, or to any field, even if the lane's clock is behind.
     pub fn above(&self, mut revision: Revision, field: Option<&str>) -> Revision {
         for write in self
-            .0
+            .writes
             .iter()
             .filter(|it| field.is_none_or(|field| it.covers(field)))
         {
@@ -192,8 +195,8 @@ impl RecordHistory {
     /// Counts the writes that supersede the one at `index`. That relation is transitive, so trimming by this
     /// count gives the same result in any order.
     fn depth(&self, index: usize, field: &str) -> usize {
-        let writer = self.0[index].by;
-        let later = self.0.iter().enumerate().filter(|(at, it)| {
+        let writer = self.writes[index].by;
+        let later = self.writes.iter().enumerate().filter(|(at, it)| {
             (it.by.discards(writer) || (*at > index && it.by.replaces(writer))) && it.covers(field)
         });
         later.count()
@@ -201,10 +204,10 @@ impl RecordHistory {
 
     fn fields(&self, record: &Record) -> BTreeSet<RecordField> {
         let mut fields = BTreeSet::new();
-        if self.0.iter().any(|it| it.all) {
+        if self.writes.iter().any(|it| it.all) {
             fields.extend(record.compare_fields(record).into_iter().map(|it| it.0));
         }
-        let listed = self.0.iter().flat_map(|it| it.fields.keys());
+        let listed = self.writes.iter().flat_map(|it| it.fields.keys());
         fields.extend(listed.cloned().map(RecordField::from));
         fields
     }
@@ -261,7 +264,7 @@ impl RecordHistory {
         }
 
         // A first import has nothing to resolve.
-        if !matches!(&self.0[..], [only] if only.all && only.fields.is_empty()) {
+        if !matches!(&self.writes[..], [only] if only.all && only.fields.is_empty()) {
             self.resolve(record, settings);
         }
     }
@@ -276,9 +279,9 @@ impl RecordHistory {
 
         let is_buggy = failpoints::is("late-change-overwrites-newer");
         let index = self
-            .0
+            .writes
             .partition_point(|it| is_buggy || (it.by, it.set) <= (write.by, write.set));
-        self.0.insert(index, write);
+        self.writes.insert(index, write);
     }
 
     /// Gives each field of `record` the value in effect, and drops the writes that no longer matter.
@@ -293,20 +296,20 @@ impl RecordHistory {
             }
         }
 
-        let mut is_needed = vec![false; self.0.len()];
+        let mut is_needed = vec![false; self.writes.len()];
         for field in &fields {
             for (index, is_needed) in is_needed.iter_mut().enumerate() {
-                if self.0[index].covers(field)
+                if self.writes[index].covers(field)
                     && self.depth(index, field) < versions_kept(record, field)
                 {
                     *is_needed = true;
                 } else {
-                    self.0[index].fields.remove(&**field);
+                    self.writes[index].fields.remove(&**field);
                 }
             }
         }
         let mut is_needed = is_needed.into_iter();
-        self.0.retain(|_| is_needed.next() == Some(true));
+        self.writes.retain(|_| is_needed.next() == Some(true));
     }
 
     fn pick_values(
@@ -338,7 +341,7 @@ impl RecordHistory {
         let new = record.field_value(field);
 
         for write in self
-            .0
+            .writes
             .iter_mut()
             .filter(|it| it.covers(field) && it.by.has_values())
         {
@@ -359,7 +362,7 @@ impl RecordHistory {
     /// layers must not leak into that layer.
     pub fn limit_to(mut self, layer: Layer, record: &mut Record, settings: &Settings) {
         let fields = self.fields(record);
-        self.0.retain(|it| it.by.layer() <= Some(layer));
+        self.writes.retain(|it| it.by.layer() <= Some(layer));
         self.pick_values(record, &fields, settings);
     }
 
@@ -373,13 +376,13 @@ impl RecordHistory {
         ignored: &BTreeSet<Revision>,
     ) -> bool {
         let oldest = versions_kept(record, field) - 1;
-        let included = self.0.iter().enumerate().filter(|(index, it)| {
+        let included = self.writes.iter().enumerate().filter(|(index, it)| {
             let depth = self.depth(*index, field);
             it.covers(field) && (depth == oldest || (depth < oldest && !ignored.contains(&it.set)))
         });
         let pinned = winner(&Vec::from_iter(included.map(|(_, it)| it)), rule);
 
-        let write = pinned.or_else(|| self.0.iter().find(|it| it.covers(field)));
+        let write = pinned.or_else(|| self.writes.iter().find(|it| it.covers(field)));
         if let Some(value) = write.and_then(|it| it.value(field)) {
             record.set_field_value(field, value);
         }
