@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use catalog::{BookVersion, Item, ItemId, Record, Reference};
+use catalog::{BookVersion, Item, ItemId, Record, RecordId, Reference};
 use ledger::{Entry, Fact, Revision, StoreView, TableError};
 use office::{OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
@@ -199,6 +199,16 @@ fn insert_item(store: &StoreView<'_>, records: &mut SiteRecords, item: Item) {
             records.codes.insert(code.clone(), holder.id);
         }
     }
+
+    let is_own = store.store_tag().is_some_and(|tag| tag.owns(&item.id));
+    if item.id.is_from_a_store() && !is_own {
+        let number = item.id.number();
+        match store.other_stores_item(number) {
+            Some(id) => records.foreign_numbers.insert(number.to_owned(), id),
+            None => records.foreign_numbers.remove(number),
+        };
+    }
+
     records.items.insert(item.id.clone(), Arc::new(item));
 }
 

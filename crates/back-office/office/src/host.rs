@@ -268,6 +268,8 @@ pub struct SiteRecords {
     pub only_store_tag: Option<catalog::StoreTag>,
     pub items: BTreeMap<ItemId, Arc<Item>>,
     pub codes: BTreeMap<ItemCode, ItemId>,
+    /// In a store, each number that has an answer to [`catalog::Reference::other_stores_item`].
+    pub foreign_numbers: BTreeMap<String, ItemId>,
     pub departments: BTreeMap<DepartmentId, Department>,
     pub taxes: BTreeMap<TaxId, TaxCategory>,
     pub employees: BTreeMap<EmployeeId, Employee>,

@@ -6,7 +6,7 @@
 //! never do.
 //!
 //! Invariant: only ids are stored, journaled and published. A number is resolved where it enters, and means the
-//! store's own record before head office's. `1001~` means head office's in any store.
+//! store's own record before any other. `1001~` means head office's in any store.
 
 use std::collections::BTreeSet;
 
@@ -152,6 +152,14 @@ impl dyn Reference + '_ {
     /// Returns the id that an item number means, even if there is no such item yet.
     pub fn item_id(&self, number: &str) -> ItemId {
         let id = ItemId::resolve(number, self.store_tag(), |id| self.item(id).is_some());
+        if !id.is_from_a_store()
+            && id.0 == number
+            && self.store_tag().is_some()
+            && let Some(earlier) = self.other_stores_item(number)
+        {
+            return earlier;
+        }
+
         let in_only_store = || {
             self.current_item(&ItemId::resolve(
                 number,
@@ -167,7 +175,10 @@ impl dyn Reference + '_ {
 
     /// Returns the shortest text that means this item in a file or at a register.
     pub fn item_code(&self, id: &ItemId) -> String {
-        id.shortest_code(self.store_tag(), |id| self.item(id).is_some())
+        let is_taken = || self.other_stores_item(id.number()).is_some();
+        id.shortest_code(self.store_tag(), |own| {
+            self.item(own).is_some() || is_taken()
+        })
     }
 
     /// Returns the id that an employee number means, even if there is no such employee yet.
@@ -224,10 +235,10 @@ impl dyn Reference + '_ {
             return own_item;
         }
 
-        let Some(numbered) = self
-            .current_item(&text.as_str().into())
-            .or_else(|| self.current_item(&self.other_stores_item(text)?))
-        else {
+        let id = self
+            .other_stores_item(text)
+            .unwrap_or_else(|| text.as_str().into());
+        let Some(numbered) = self.current_item(&id) else {
             return holder(code)
                 .and_then(|id| self.current_item(&id))
                 .or(own_item);

@@ -121,7 +121,8 @@ pub trait Reference {
         Vec::new()
     }
 
-    /// Returns the item with this number that another store has created, unless there are several.
+    /// Returns the item that another store has created and that a number means, unless the store has its own. In a
+    /// store, that is whichever came first. At head office, it is the only item with the number.
     fn other_stores_item(&self, _number: &str) -> Option<ItemId> {
         None
     }

@@ -4,8 +4,8 @@
 //! chain's: it is archived, and its codes, offers and stock pass on. Any other number or code that both have keeps its
 //! meaning in the store. Another store's item is matched once, by head office, when it is shipped.
 //!
-//! Invariant: a publication never changes what a code of the store's own item sells. Only a merge does that, and it
-//! is one change set.
+//! Invariant: a publication never changes what a number, or a code of the store's own item, sells. Only a merge does
+//! that, and it is one change set.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -104,6 +104,33 @@ impl StoreView<'_> {
         Ok(ids)
     }
 
+    /// Implements [`Reference::other_stores_item`]. A number stays with the item that has brought it here, except that
+    /// another store's item gives it up when it goes off sale. The chain's item wins a tie.
+    pub(crate) fn first_foreign_item(&self, number: &str) -> Result<Option<ItemId>> {
+        let mut ids = self.ids_with_number(number)?;
+        ids.retain(|id| id.number() == number && !self.is_own(id));
+        if !ids.iter().any(ItemId::is_from_a_store) {
+            return Ok(None);
+        }
+
+        let mut ranked = Vec::new();
+        for id in ids {
+            let current = (self as &dyn Reference).current_item(&id);
+            let Some((item, current)) = self.item(&id).zip(current) else {
+                continue;
+            };
+
+            let is_foreign = id.is_from_a_store();
+            let arrival = self.record_history(&Record::Item(item))?.arrival();
+            let rank = (is_foreign && current.archived, arrival, is_foreign);
+            ranked.push((rank, is_foreign.then_some(current.id)));
+        }
+
+        let first = ranked.into_iter().min_set_by_key(|(rank, _)| *rank);
+        let meant = first.into_iter().map(|(_, id)| id).all_equal_value();
+        Ok(meant.ok().flatten())
+    }
+
     fn precedence(&self, id: &ItemId) -> Result<(Precedence, ItemId)> {
         let precedence = match self.unadopted_item(id)? {
             None => Precedence::Chain,
@@ -158,7 +185,14 @@ impl StoreView<'_> {
 
         let rank = self.precedence(&chains.id)?;
         let mut found = Vec::new();
-        let mut namesake = None;
+        let mut namesake = self
+            .first_foreign_item(number)?
+            .and_then(|id| self.item(&id))
+            .filter(|it| it.id != chains.id && !it.archived && !it.is_same_goods(chains))
+            .map(|own| Counterpart::Namesake {
+                own,
+                code: number.to_owned(),
+            });
         for (id, code) in met {
             let are_both_own = self.is_own(&id) && self.is_own(&chains.id);
             if are_both_own || self.precedence(&id)? > rank {

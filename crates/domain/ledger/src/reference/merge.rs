@@ -361,6 +361,11 @@ impl Rules<'_> {
             let old_codes = codes_revision(&history);
             let contests = Contest::find(change, &new, &history, &settings);
             history.add(&mut new, set, change, &settings);
+            if let ChangeSource::Publication { number, .. } | ChangeSource::Announced { number } =
+                source
+            {
+                history.note_publication(number);
+            }
 
             // The conflicts of a repeated write were reported when it first arrived.
             if let (Some(old), Some(published)) = (&old, &change.published)

@@ -121,15 +121,25 @@ fn winner<'a>(writes: &[&'a Write], rule: ConflictRule) -> Option<&'a Write> {
 
 /// The writes to one record that still matter.
 #[derive(Default, Serialize, Deserialize)]
-#[serde(transparent)]
 pub(crate) struct RecordHistory {
     /// In ascending order.
     writes: Vec<Write>,
+    /// The first publication that has mentioned the record.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    arrival: Option<u64>,
 }
 
 impl RecordHistory {
     pub fn is_empty(&self) -> bool {
         self.writes.is_empty()
+    }
+
+    pub fn arrival(&self) -> Option<u64> {
+        self.arrival
+    }
+
+    pub fn note_publication(&mut self, number: u64) {
+        self.arrival = Some(self.arrival.map_or(number, |first| first.min(number)));
     }
 
     pub fn has_published(&self) -> bool {

@@ -1,6 +1,5 @@
 //! Typed read access to the replicated state.
 
-use itertools::Itertools;
 use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;
 
@@ -433,22 +432,7 @@ impl Reference for StoreView<'_> {
     }
 
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
-        /// The number of items with one number that are examined. Copies of the same goods lead to one of them.
-        const NAMESAKES_MAX: usize = 16;
-
-        let rows = self.tables.scan(
-            Table::Item,
-            ItemId::prefix_for(number).as_bytes(),
-            NAMESAKES_MAX,
-        );
-        let rows = self.defer_error(rows)?;
-
-        let ids = rows
-            .iter()
-            .map(|(key, _)| ItemId::from(&*String::from_utf8_lossy(key)));
-        let others = ids.filter(|id| id.number() == number && !self.is_own(id));
-        let current = others.filter_map(|id| (self as &dyn Reference).current_item(&id));
-        current.map(|item| item.id).all_equal_value().ok()
+        self.defer_error(self.first_foreign_item(number))?
     }
 
     fn departments(&self) -> Vec<Department> {

@@ -88,7 +88,7 @@ fn detects_a_replica_that_missed_a_command() {
 /// if that is intended.
 #[test]
 fn the_state_hash_of_a_fixed_log_is_stable() {
-    expect!["d0aec7bd754aed8338effb70db285dc4165d8b554ac99384ec8cd9e21c375ec5"]
+    expect!["702605eefd4218734b43758632927f2e0da68106bd48d063d8f9ba93e28bddbf"]
         .assert_eq(&final_hash());
 }
 

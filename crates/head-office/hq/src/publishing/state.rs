@@ -646,6 +646,10 @@ impl Reference for ScopeState<'_> {
     }
 
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
+        if self.item(&number.into()).is_some() {
+            return None;
+        }
+
         let section = RecordSection::Items;
         let ids = if self.complete.borrow().contains(&section) {
             let known = self.known.borrow();

@@ -226,13 +226,19 @@ impl Reference for SiteRecords {
     }
 
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
+        if self.tag.is_some() {
+            return self.foreign_numbers.get(number).cloned();
+        }
+        if self.items.contains_key(&number.into()) {
+            return None;
+        }
+
         let ids = self
             .items
             .range(ItemId(ItemId::prefix_for(number))..)
             .map(|(id, _)| id);
         let numbered = ids.take_while(|id| id.number() == number);
-        let others = numbered.filter(|id| !self.tag.is_some_and(|own| own.owns(*id)));
-        others.exactly_one().ok().cloned()
+        numbered.exactly_one().ok().cloned()
     }
 
     fn departments(&self) -> Vec<Department> {

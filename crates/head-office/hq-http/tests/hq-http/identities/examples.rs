@@ -1484,3 +1484,31 @@ async fn a_kit_keeps_an_age_check_that_its_component_has_only_in_its_own_store()
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_number_keeps_selling_the_item_that_has_brought_it_to_a_store() {
+    for is_adopted in [false, true] {
+        with_chain(0, async |run| {
+            let napkins = run.start_with("7,Thing 5,2.00,").await;
+            if is_adopted {
+                run.adopt(0, napkins.clone()).await;
+            } else {
+                run.transfer(0, 1, napkins.clone()).await;
+            }
+            run.sync_all().await;
+
+            run.publish(format!("{HEADER}\n7,Thing 6,35.00,")).await;
+            run.sync_all().await;
+
+            let third = if is_adopted { 200 } else { 3500 };
+            let prices = [0, 1, 2].map(|shop| run.price_in(shop, "7"));
+            assert_eq!(prices, [200, 200, third].map(Some));
+            assert!(run.shops[1].exceptions().contains("7 still sells Thing 5"));
+
+            let records: &dyn Reference = &run.shops[1].view();
+            assert_eq!(records.item_id("7"), napkins.id);
+            assert_eq!(records.item_code(&"7".into()), "7~");
+        })
+        .await;
+    }
+}
