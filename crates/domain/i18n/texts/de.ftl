@@ -1156,6 +1156,7 @@ admin-drops-scheduled = Zusammengelegte Artikel mit einer geplanten Änderung, d
 admin-reuses-number = Nummern, die eine Filiale schon anders verwendet: { $count }. Zum Beispiel ist { $number } dort { $ours } und würde zu { $theirs }. Wählen Sie eine andere Nummer, falls es nicht dasselbe ist.
 admin-takes-code = Etiketten, die einen anderen Artikel verkaufen würden: { $count }. Zum Beispiel verkauft { $code } jetzt { $ours } und danach { $theirs }.
 admin-shares-number = Die Nummer { $number } steht weiterhin für { $theirs } aus der Zentrale. Schreiben Sie in Dateien { $number }~{ $tag } für { $ours }.
+admin-number-taken = Artikel ohne Barcode, deren Nummer eine Filiale für andere Ware nutzt: { $count }. Wo zum Beispiel { $number } jetzt { $ours } verkauft, bleibt das so, und { $theirs } muss über den Namen gesucht werden. Wählen Sie andere Nummern, um das zu vermeiden.
 admin-stays-merged = { $ours } aus einer Filiale wurde wegen des alten Barcodes mit { $theirs } zusammengeführt und wird weiter so verkauft. Falls es verschiedene Waren sind, stellen Sie { $ours } in den archivierten Artikeln der Filiale wieder her, tragen Sie den Barcode erneut ein und zählen Sie beide.
 admin-doubles-employee = Eine Filiale hat bereits { $name } mit dieser Nummer. Die Person wird ein zweites Mal angelegt, und der erste Eintrag behält Rolle und PIN. Wählen Sie die Filiale, um diesen zu ändern.
 admin-replaces-chain-promotion = { $ours } hat die ID { $id } und ersetzt in dieser Filiale { $theirs } aus der Zentrale. Vergeben Sie eine andere ID, damit beide gelten.

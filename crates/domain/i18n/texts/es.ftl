@@ -1156,6 +1156,7 @@ admin-drops-scheduled = Artículos unidos con un cambio programado que ya no emp
 admin-reuses-number = Números que una tienda ya usa para otra cosa: { $count }. Por ejemplo, allí { $number } es { $ours } y pasaría a ser { $theirs }. Elija otro número si no son lo mismo.
 admin-takes-code = Etiquetas que venderían otro artículo: { $count }. Por ejemplo, { $code } vende { $ours } y pasaría a vender { $theirs }.
 admin-shares-number = El número { $number } sigue designando { $theirs } de la cadena. En los archivos, escriba { $number }~{ $tag } para { $ours }.
+admin-number-taken = Artículos sin código de barras cuyo número usa una tienda para otra mercancía: { $count }. Por ejemplo, donde { $number } vende ahora { $ours }, seguirá haciéndolo, y { $theirs } habrá que buscarlo por su nombre. Elija otros números para evitarlo.
 admin-stays-merged = { $ours }, de una tienda, se fusionó con { $theirs } por el código de barras anterior y se sigue vendiendo así. Si son productos distintos, restaure { $ours } entre los artículos archivados de esa tienda, vuelva a darle su código y cuente ambos.
 admin-doubles-employee = Una tienda ya tiene a { $name } con este número. Se añadirá por segunda vez, y el primer registro conserva su rol y su PIN. Para cambiarlo, elija su tienda.
 admin-replaces-chain-promotion = { $ours } tiene el id { $id } y sustituye en esta tienda a { $theirs } de la central. Use otro id para aplicar ambas.

@@ -1156,6 +1156,7 @@ admin-drops-scheduled = Articles fusionnés dont une modification planifiée ne 
 admin-reuses-number = Numéros qu’un magasin utilise déjà pour autre chose : { $count }. Par exemple, { $number } y désigne { $ours } et deviendrait { $theirs }. Choisissez un autre numéro s’il ne s’agit pas de la même chose.
 admin-takes-code = Étiquettes qui vendraient un autre article : { $count }. Par exemple, { $code } vend { $ours } et vendrait { $theirs }.
 admin-shares-number = Le numéro { $number } désigne toujours { $theirs } de l’enseigne. Dans les fichiers, écrivez { $number }~{ $tag } pour { $ours }.
+admin-number-taken = Articles sans code-barres dont un magasin utilise le numéro pour autre chose : { $count }. Par exemple, là où { $number } vend { $ours }, il continuera de le faire, et il faudra chercher { $theirs } par son nom. Choisissez d’autres numéros pour l’éviter.
 admin-stays-merged = L’article { $ours } d’un magasin a été fusionné avec { $theirs } à cause de l’ancien code-barres, et se vend toujours ainsi. S’il s’agit de produits différents, restaurez { $ours } parmi les articles archivés de ce magasin, redonnez-lui son code-barres et comptez les deux.
 admin-doubles-employee = Un magasin a déjà { $name } sous ce numéro. Cette personne sera ajoutée une seconde fois, et la première fiche garde son rôle et son code PIN. Pour la modifier, choisissez son magasin.
 admin-replaces-chain-promotion = { $ours } a l’identifiant { $id } et remplace dans ce magasin { $theirs } du siège. Donnez-lui un autre identifiant pour appliquer les deux.

@@ -53,6 +53,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_last_manager(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
+        review_taken_numbers(&items, state)?,
         review_doubled_staff(&change.records, state)?,
     ];
     let merges = review_merges(&items, change, state)?;
@@ -539,6 +540,40 @@ fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
             };
             (!state.is_published(RecordSection::Items, &item.id.0)).then(|| question.note())
         })
+}
+
+/// Asks about new items without a barcode whose number keeps selling a store's other goods.
+fn review_taken_numbers(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let section = RecordSection::Items;
+    let is_new = |it: &&&Item| !it.has_barcode() && !state.is_published(section, &it.id.0);
+    let new = Vec::from_iter(items.iter().filter(is_new));
+
+    let numbered = state.numbered_in_stores(section, new.iter().map(|it| it.id.number()))?;
+    let keys = numbered.values().flatten().map(|id| (section, id.clone()));
+    let in_stores = state.in_stores(keys)?;
+
+    let mut taken = new.iter().filter_map(|item| {
+        let ids = numbered.get(item.id.number())?.iter();
+        let mut others = ids.filter(|id| **id != item.id.0);
+        others.find_map(|id| {
+            // A shipment's item is in the scope even if its own store is not.
+            let own = in_stores.get(&(section, id.clone())).cloned();
+            match own.or_else(|| state.find(section, id))? {
+                Record::Item(own) if !own.is_same_goods(item) => Some((own, item)),
+                _ => None,
+            }
+        })
+    });
+
+    Ok(taken.next().map(|(own, new)| {
+        i18n::admin::NumberTaken {
+            count: 1 + taken.count(),
+            number: new.id.number(),
+            ours: &own.description,
+            theirs: &new.description,
+        }
+        .note()
+    }))
 }
 
 /// Looks for a chain employee who gets the number and the name of one whom a store has hired. Asks about a new one.

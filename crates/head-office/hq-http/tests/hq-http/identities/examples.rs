@@ -1498,6 +1498,7 @@ async fn a_number_keeps_selling_the_item_that_has_brought_it_to_a_store() {
             run.sync_all().await;
 
             run.publish(format!("{HEADER}\n7,Thing 6,35.00,")).await;
+            assert!(run.questions.contains("where 7 sells Thing 5 now"));
             run.sync_all().await;
 
             let third = if is_adopted { 200 } else { 3500 };
