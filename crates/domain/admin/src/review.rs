@@ -40,6 +40,7 @@ pub(crate) fn review(
     let mut notes = effect::review(&change.records, offers, state);
     notes.extend(review_records(&records, actor, state));
     notes.extend(review_promotions(offers, actor, state));
+    notes.extend(review_taken_numbers(&records, state));
     notes.extend(review_new_product(&records, state));
     notes.extend(review_new_variants(&records, state));
     notes.extend(review_categories(&records, state));
@@ -185,6 +186,31 @@ fn review_merge(item: &Item, state: &dyn AdminState) -> Option<Note> {
         }
         .note(),
     )
+}
+
+/// Asks about a store's new items that take their numbers from another store's goods.
+fn review_taken_numbers(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
+    let tag = state.store_tag()?;
+    let mut taken = records.iter().filter_map(|record| {
+        let Record::Item(new) = record else {
+            return None;
+        };
+        if !tag.owns(&new.id) || state.item(&new.id).is_some() {
+            return None;
+        }
+
+        let old = state.item(&state.other_stores_item(new.id.number())?)?;
+        (!old.archived && !old.is_same_goods(new)).then_some((old, new))
+    });
+
+    let (old, new) = taken.next()?;
+    let question = admin::TakesCode {
+        count: 1 + taken.count(),
+        code: new.id.number(),
+        ours: &old.description,
+        theirs: &new.description,
+    };
+    Some(question.note())
 }
 
 /// Asks about a new item that is named like a gift card, but would be taxed and load no balance.
