@@ -1187,6 +1187,7 @@ admin-drops-scheduled = Merged items with a scheduled change that will no longer
 admin-reuses-number = Numbers that a store already uses for something else: { $count }. For example, { $number } is { $ours } there, and would become { $theirs }. Choose another number unless the two are the same.
 admin-takes-code = Labels that would sell another item: { $count }. For example, { $code } sells { $ours }, and would sell { $theirs }.
 admin-shares-number = The number { $number } keeps meaning the chain's { $theirs }. In files, write { $number }~{ $tag } for { $ours }.
+admin-doubles-item = Items that the chain already sells under another number: { $count }. For example, { $name } is { $number }. The two would stay separate: a shared barcode moves to this one, but the stock, tax, age check and promotions do not. Change the existing item instead.
 admin-number-taken = Items without a barcode whose number a store uses for other goods: { $count }. For example, where { $number } sells { $ours } now, it will go on doing so, and { $theirs } must be found by name. Choose other numbers to avoid that.
 admin-stays-merged = A store's { $ours } was merged into { $theirs } because of the old barcode, and still sells as that. If they are different goods, restore { $ours } among that store's archived items, give it its barcode again, and count both.
 admin-doubles-employee = A store already has an employee { $name } with this number. This adds a second one, and the first keeps their role and PIN. To change the first, choose their store.

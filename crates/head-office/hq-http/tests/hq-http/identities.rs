@@ -347,6 +347,8 @@ struct Run {
     published: BTreeMap<&'static str, usize>,
     /// What each id has stood for in any store.
     meanings: BTreeMap<ItemId, usize>,
+    /// The item that each number has sold in each store, whoever created it.
+    numbers: BTreeMap<(StoreId, &'static str), Item>,
     /// The publications that created or adopted head office's items.
     creations: Vec<u64>,
     next_thing: usize,
@@ -389,7 +391,8 @@ impl Run {
         assert_eq!(preview.skipped.examples, [""; 0]);
 
         self.questions = preview.questions.join(" ");
-        if self.questions.contains("would sell another item") {
+        let warnings = ["would sell another item", "stay separate"];
+        if warnings.iter().any(|it| self.questions.contains(it)) {
             self.trace.push("the operator declines".to_owned());
             return None;
         }
@@ -417,14 +420,7 @@ impl Run {
     async fn create_at_head_office(&mut self, number: &'static str) {
         let (thing, code) = self.pick_thing();
         let has_barcode = |(_, known): (&&str, &usize)| *known == thing;
-        let is_adopted = self
-            .trace
-            .iter()
-            .any(|it| *it == format!("adopts thing {thing}"));
-        if self.published.contains_key(number)
-            || self.published.iter().any(has_barcode)
-            || is_adopted
-        {
+        if self.published.contains_key(number) || self.published.iter().any(has_barcode) {
             return;
         }
 
@@ -478,9 +474,7 @@ impl Run {
 
     async fn adopt(&mut self, index: usize, item: Item) {
         let thing = thing_of(&item);
-        if self.published.values().any(|it| *it == thing)
-            || self.trace.contains(&format!("adopts thing {thing}"))
-        {
+        if self.published.values().any(|it| *it == thing) {
             return;
         }
 
@@ -662,6 +656,24 @@ impl Run {
     fn check(&mut self) {
         for shop in &self.shops {
             shop.check();
+
+            // A number keeps its meaning for as long as its goods are on sale.
+            for number in NUMBERS {
+                let sold = shop.scan(number).filter(|it| !it.archived);
+                let earlier = self.numbers.remove(&(shop.id(), number));
+                let earlier = earlier.and_then(|it| shop.scan(&it.id.exact_code()));
+                if let Some(earlier) = earlier.filter(|it| !it.archived) {
+                    assert_eq!(
+                        sold.as_ref().map(thing_of),
+                        Some(thing_of(&earlier)),
+                        "number {number} in {}",
+                        shop.id()
+                    );
+                }
+                self.numbers
+                    .extend(sold.map(|it| ((shop.id(), number), it)));
+            }
+
             for item in shop.items() {
                 let thing = thing_of(&item);
                 assert_eq!(
@@ -694,6 +706,7 @@ async fn with_chain_and_tax(seed: u64, tax: Record, test: impl AsyncFnOnce(&mut 
         shops: [1, 2, 3].map(Shop::open),
         published: BTreeMap::new(),
         meanings: BTreeMap::new(),
+        numbers: BTreeMap::new(),
         creations: Vec::new(),
         next_thing: BARCODES.len(),
         now_ms: TIME.unix_ms + 2000,

@@ -375,11 +375,23 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
     };
     let in_stores = state.in_stores(items.iter().flat_map(|it| candidates(it)))?;
 
+    let adopted = state.adopted_items(in_stores.keys())?;
+
     let mut merged = Vec::new();
+    let mut doubled = Vec::new();
     for item in items {
         for key in candidates(item) {
-            if let Some(Record::Item(own)) = in_stores.get(&key)
-                && own.replacement().is_none()
+            let Some(Record::Item(own)) = in_stores.get(&key) else {
+                continue;
+            };
+
+            // An adopted item is the chain's, and stores never merge two of those.
+            if adopted.contains(&own.id) {
+                let current = state.item(&own.id).unwrap_or_else(|| own.clone());
+                if !current.archived && current.is_same_goods(item) {
+                    doubled.push(current);
+                }
+            } else if own.replacement().is_none()
                 && own.is_same_goods(item)
                 && state.is_left_to_stores(&own.id)
             {
@@ -387,6 +399,15 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
             }
         }
     }
+
+    let doubled = doubled.first().map(|old| {
+        i18n::admin::DoublesItem {
+            count: doubled.len(),
+            name: &old.description,
+            number: old.id.number(),
+        }
+        .note()
+    });
 
     let lacks_terms = |(own, chains): &&(Item, Item)| {
         (own.age_min.is_some() && chains.age_min.is_none())
@@ -456,6 +477,7 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
 
     Ok(summary
         .into_iter()
+        .chain(doubled)
         .chain(lacking)
         .chain(admin::merge_effects(&merged, &scheduled, &tax_of))
         .collect())

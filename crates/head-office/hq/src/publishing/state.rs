@@ -448,6 +448,27 @@ impl<'a> ScopeState<'a> {
                 .is_some()
     }
 
+    /// Returns those of these items that head office has published in full to the store that created them.
+    pub fn adopted_items<'k>(
+        &self,
+        keys: impl Iterator<Item = &'k RecordKey>,
+    ) -> Result<BTreeSet<ItemId>> {
+        let mut adopted = BTreeSet::new();
+        for ((_, id), mut writes) in slots::standing(self.tx, keys)? {
+            let id = ItemId(id);
+            let Some(home) = self.stores.iter().find(|it| it.store.tag().owns(&id)) else {
+                continue;
+            };
+
+            writes.retain(|it| it.is_set() && home.scopes().contains(&it.scope));
+            let is_stated = |field| writes.iter().any(|it| it.record.states(field));
+            if is_stated("description") && is_stated(Record::CODES) {
+                adopted.insert(id);
+            }
+        }
+        Ok(adopted)
+    }
+
     /// Returns the items for which a store, or a publication to only that store, has a change that has yet to start.
     pub fn scheduled_items(&self, store: StoreId) -> Result<BTreeSet<ItemId>> {
         let section = RecordSection::Items;

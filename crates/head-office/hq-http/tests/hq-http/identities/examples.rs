@@ -1513,3 +1513,20 @@ async fn a_number_keeps_selling_the_item_that_has_brought_it_to_a_store() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_promises_no_merge_of_an_adopted_item() {
+    with_chain(0, async |run| {
+        let code = BARCODES[0];
+        let tea = run.start_with(&format!("7,Thing 0,2.00,{code}")).await;
+        run.adopt(0, tea).await;
+        run.sync_all().await;
+
+        run.publish(format!("{HEADER}\n5002,Thing 0,2.20,{code}"))
+            .await;
+
+        assert!(run.questions.contains("Thing 0 is 7"), "{}", run.questions);
+        assert!(!run.questions.contains("merged"), "{}", run.questions);
+    })
+    .await;
+}
