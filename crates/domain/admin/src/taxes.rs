@@ -34,7 +34,7 @@ pub(crate) fn follow_twins(writes: &[RecordWrite], state: &dyn AdminState) -> Ve
         };
 
         // The store's own version of a tax that came with an item is the one that is charged.
-        let own = all.iter().find(|own| own.stands_for(&old));
+        let own = old.own_version(&all);
         let id = own.or(twin_of(&old, &all))?.id.clone();
         let is_written = written.iter().any(|it| it.key().1 == id.0);
         (new != old && !is_written).then(|| Record::Tax(TaxCategory { id, ..new }).into())

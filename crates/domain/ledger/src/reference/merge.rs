@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{
     BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, ItemPhoto,
     PromotionRecord, Recall, Record, RecordId, RecordKey, RecordKind, RecordSection, Reference,
-    Role, Settings,
+    Role, Settings, TaxCategory,
 };
 use i18n::exception;
 use money::UnitPrice;
@@ -73,7 +73,7 @@ impl StoreView<'_> {
 
     /// Returns the taxes that may be due on goods in general: the standard one, and those that the store has set up
     /// itself. Any other was sent for particular goods.
-    pub fn general_tax_candidates(&self) -> Result<Vec<catalog::TaxCategory>> {
+    pub fn general_tax_candidates(&self) -> Result<Vec<TaxCategory>> {
         let mut candidates = Vec::new();
         for tax in self.taxes()? {
             if tax.id.0 == catalog::TaxId::STANDARD
@@ -387,7 +387,9 @@ impl Rules<'_> {
                     let is_foreign = item.tax.at_home().is_some()
                         || (new_taxes.contains(&item.tax) && !item.tax.is_untaxed());
                     let tax = if is_foreign && named_taxes.insert(item.tax.clone()) {
-                        store.row(Table::Tax, &item.tax.0)?
+                        let all = store.list_rows(Table::Tax)?;
+                        let sent: Option<TaxCategory> = store.row(Table::Tax, &item.tax.0)?;
+                        sent.filter(|it| it.own_version(&all).is_none())
                     } else {
                         None
                     };

@@ -220,7 +220,7 @@ impl<'a> StoreView<'a> {
     pub fn taxes(&self) -> Result<Vec<TaxCategory>> {
         let stored: Vec<TaxCategory> = self.list_rows(Table::Tax)?;
         let in_effect = stored.iter().map(|tax| {
-            let own = stored.iter().find(|own| own.stands_for(tax));
+            let own = tax.own_version(&stored);
             own.map_or_else(|| tax.clone(), |own| own.with_id(&tax.id))
         });
         Ok(in_effect.collect())
@@ -481,10 +481,12 @@ impl Reference for StoreView<'_> {
         };
 
         // The store may set up its own version of a tax after another store's has come with an item.
-        match id.at_home().and_then(|own| self.tax(&own)) {
-            Some(own) if own.stands_for(&tax) => Some(own.with_id(id)),
-            _ => Some(tax),
+        if id.at_home().is_some()
+            && let Some(own) = tax.own_version(&self.defer_error(self.list_rows(Table::Tax))?)
+        {
+            return Some(self.tax(&own.id)?.with_id(id));
         }
+        Some(tax)
     }
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {

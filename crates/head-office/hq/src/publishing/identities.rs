@@ -289,10 +289,9 @@ fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Opt
             };
 
             // A store uses its own version of a tax that came with an item, and otherwise the one that was sent.
-            let has_counterpart = |sent: &TaxCategory| taxes.iter().any(|it| it.stands_for(sent));
-            let in_use = taxes
-                .iter()
-                .find(|it| it.stands_for(new) || (new.stands_for(it) && !has_counterpart(it)));
+            let is_charged = |sent: &TaxCategory| sent.own_version(&taxes).is_none();
+            let sent = taxes.iter().find(|it| new.stands_for(it) && is_charged(it));
+            let in_use = new.own_version(&taxes).or(sent);
 
             let other = other.or(in_use.cloned());
             let other = other.filter(|it| it.rate != new.rate && !meant.contains(&it.id.0));

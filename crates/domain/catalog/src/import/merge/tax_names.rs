@@ -361,6 +361,23 @@ impl TaxCategory {
         sent.id.at_home().as_ref() == Some(&self.id)
             && crate::fold_text(&self.name) == crate::fold_text(&sent.name)
     }
+
+    /// Returns the tax among a store's that is charged in place of this one, if this one has come with another store's
+    /// item. Stores choose their ids independently, so a name that only one tax has is enough.
+    pub fn own_version<'a>(&self, all: &'a [TaxCategory]) -> Option<&'a TaxCategory> {
+        self.id.at_home()?;
+
+        let name = crate::fold_text(&self.name);
+        let named = all
+            .iter()
+            .filter(|own| own.id.at_home().is_none() && crate::fold_text(&own.name) == name);
+
+        // A general and a reduced rate often share a name, such as VAT.
+        let general = default_tax(all).and_then(|id| all.iter().find(|it| it.id.0 == id));
+        let is_general = |own: &TaxCategory| general.is_some_and(|it| it.rate == own.rate);
+        let only = named.exactly_one().ok().filter(|own| !is_general(own));
+        all.iter().find(|own| own.stands_for(self)).or(only)
+    }
 }
 
 /// Returns the store's standard tax, or else the highest that it had before a person added more. Reduced rates are

@@ -1407,23 +1407,25 @@ async fn repeating_a_price_that_a_store_has_changed_is_questioned() {
 
 #[tokio::test]
 async fn a_tax_that_a_store_sets_up_later_replaces_the_one_that_an_item_has_brought() {
-    with_chain(0, async |run| {
-        run.shops[0].import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
-        let row = "item_id,description,price,tax\n7,Thing 5,9.00,liquor";
-        run.shops[0].import(row, run.now_ms);
-        let item = run.start_with("8,Thing 6,1.00,").await;
-        run.adopt(0, item).await;
-        run.sync_all().await;
+    for id in ["liquor", "added-k3x9q2"] {
+        with_chain(0, async |run| {
+            run.shops[0].import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
+            let row = "item_id,description,price,tax\n7,Thing 5,9.00,liquor";
+            run.shops[0].import(row, run.now_ms);
+            let item = run.start_with("8,Thing 6,1.00,").await;
+            run.adopt(0, item).await;
+            run.sync_all().await;
 
-        run.shops[1].import("tax_id,name,rate\nliquor,Liquor,15", run.now_ms);
-        run.shops[2].import("tax_id,name,rate\nliquor,Food,2", run.now_ms);
+            run.shops[1].import(&format!("tax_id,name,rate\n{id},Liquor,15"), run.now_ms);
+            run.shops[2].import("tax_id,name,rate\nliquor,Food,2", run.now_ms);
 
-        assert_eq!(
-            rates(run, "7"),
-            [12, 15, 12].map(|it| Some(Rate::from_percent(it)))
-        );
-    })
-    .await;
+            assert_eq!(
+                rates(run, "7"),
+                [12, 15, 12].map(|it| Some(Rate::from_percent(it)))
+            );
+        })
+        .await;
+    }
 }
 
 #[tokio::test]
