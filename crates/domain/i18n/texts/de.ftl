@@ -848,6 +848,7 @@ exception-code-moved = Der Code { $code } gehörte zu Artikel { $before } und ge
 exception-item-merged = { $ours } ({ $our_price }) ist derselbe Artikel wie { $theirs } ({ $their_price }) aus der Zentrale und wird samt Bestand dadurch ersetzt.
 exception-code-kept = Hier steht { $code } weiterhin für { $ours } und nicht für { $theirs } aus der Zentrale. Verkaufen Sie diesen Artikel über den Namen oder etikettieren Sie ihn neu.
 exception-age-lowered = Die Zentrale hat das Mindestalter für { $name } gesenkt oder entfernt. Es lag bei { $years }. Verlangt das Gesetz hier dieses Alter, setzen Sie es erneut.
+exception-age-elsewhere = Die Filiale, die { $name } geschickt hat, verkauft den Artikel erst ab { $years } Jahren, diese Filiale nicht. Verlangt das Gesetz hier dieses Alter, tragen Sie es ein.
 exception-label-taken = { $theirs } kam aus einer anderen Filiale mit der Nummer { $code }, unter der hier { $ours } verkauft wird. Verkaufen Sie den Artikel über seinen Namen, oder etikettieren Sie ihn neu.
 exception-tax-arrived = { $name } kam aus einer anderen Filiale mit deren Steuer, { $tax } ({ $rate }). Gilt hier ein anderer Satz, ändern Sie ihn unter Steuern.
 exception-tax-needed = Artikel wie { $name } können nicht verkauft werden, weil dieser Filiale der Satz für die Steuer „{ $tax }“ fehlt. Geben Sie ihn unter Einstellungen › Steuern ein.

@@ -876,6 +876,7 @@ exception-code-moved = The code { $code } belonged to item { $before } and now b
 exception-item-merged = { $ours } ({ $our_price }) is the same item as the chain's { $theirs } ({ $their_price }), which takes its place and its stock.
 exception-code-kept = Here { $code } still sells { $ours }, and not the chain's { $theirs }. Sell that one by its name, or give it another label.
 exception-age-lowered = Head office has lowered or removed the minimum age of { $name }, which was { $years }. If the law here requires that age, set it again.
+exception-age-elsewhere = The store that has shipped { $name } sells it from the age of { $years }, and this store does not. If the law here requires that age, set it.
 exception-label-taken = { $theirs } has come from another store with the number { $code }, which sells { $ours } here. Sell it by its name, or give it another label.
 exception-tax-arrived = { $name } has come from another store with that store’s tax, { $tax } ({ $rate }). If another rate is due here, change it under Taxes.
 exception-tax-needed = Items such as { $name } cannot be sold, because this store has no rate for the tax “{ $tax }”. Enter it under Settings › Taxes.

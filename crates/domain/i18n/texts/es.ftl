@@ -848,6 +848,7 @@ exception-code-moved = El código { $code } era del artículo { $before } y ahor
 exception-item-merged = { $ours } ({ $our_price }) es el mismo artículo que { $theirs } ({ $their_price }) de la cadena, que lo sustituye y recibe sus existencias.
 exception-code-kept = Aquí { $code } sigue vendiendo { $ours }, y no { $theirs } de la cadena. Venda ese artículo por su nombre o póngale otra etiqueta.
 exception-age-lowered = La central ha bajado o quitado la edad mínima de { $name }, que era de { $years }. Si la ley exige aquí esa edad, vuelva a fijarla.
+exception-age-elsewhere = La tienda que envió { $name } lo vende a partir de los { $years } años, y esta no. Si la ley exige aquí esa edad, fíjela.
 exception-label-taken = { $theirs } llegó de otra tienda con el número { $code }, que aquí vende { $ours }. Véndalo por su nombre o póngale otra etiqueta.
 exception-tax-arrived = { $name } llegó de otra tienda con el impuesto de esa tienda, { $tax } ({ $rate }). Si aquí corresponde otro tipo, cámbielo en Impuestos.
 exception-tax-needed = No se pueden vender artículos como { $name } porque esta tienda no tiene un tipo para el impuesto «{ $tax }». Introdúzcalo en Ajustes › Impuestos.

@@ -848,6 +848,7 @@ exception-code-moved = Le code { $code } était celui de l'article { $before } e
 exception-item-merged = { $ours } ({ $our_price }) est le même article que { $theirs } ({ $their_price }) de l’enseigne, qui le remplace et reprend son stock.
 exception-code-kept = Ici, { $code } vend toujours { $ours }, et non { $theirs } de l’enseigne. Vendez cet article par son nom ou changez son étiquette.
 exception-age-lowered = Le siège a abaissé ou supprimé l’âge minimum de { $name }, qui était de { $years }. Si la loi exige cet âge ici, rétablissez-le.
+exception-age-elsewhere = Le magasin qui a expédié { $name } le vend à partir de { $years } ans, mais pas celui-ci. Si la loi exige cet âge ici, indiquez-le.
 exception-label-taken = { $theirs } vient d’un autre magasin avec le numéro { $code }, qui vend ici { $ours }. Vendez-le par son nom, ou changez son étiquette.
 exception-tax-arrived = { $name } vient d’un autre magasin avec la taxe de celui-ci, { $tax } ({ $rate }). Si un autre taux s’applique ici, modifiez-le sous Taxes.
 exception-tax-needed = Des articles comme { $name } ne peuvent pas être vendus, car ce magasin n’a pas de taux pour la taxe « { $tax } ». Saisissez-le sous Paramètres › Taxes.

@@ -248,6 +248,16 @@ impl StoreView<'_> {
         namesake.into_iter().chain(tax).collect()
     }
 
+    /// Points out that a shipment joins an item with a lower minimum age than its sender asks for.
+    pub(super) fn describe_lost_age(&self, shipped: &Item) -> Option<Note> {
+        let own = self.item(shipped.replacement()?)?;
+        let note = exception::AgeElsewhere {
+            name: &own.description,
+            years: shipped.age_min?,
+        };
+        (own.age_min < shipped.age_min).then(|| note.note())
+    }
+
     /// Returns each of the store's own items that waits to be merged, with the chain's item.
     fn duplicates(&self) -> Result<BTreeMap<ItemId, (Item, Item)>> {
         let mut candidates = BTreeSet::new();

@@ -396,6 +396,10 @@ impl Rules<'_> {
                     notices.extend(store.describe_arrival(item, tax));
                 }
 
+                if is_passed_on && old.is_none() {
+                    notices.extend(store.describe_lost_age(item));
+                }
+
                 let has_new_tax = !matches!(&old, Some(Record::Item(old)) if old.tax == item.tax);
                 if has_new_tax
                     && change.published.is_some()

@@ -1532,3 +1532,19 @@ async fn head_office_promises_no_merge_of_an_adopted_item() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_store_hears_of_the_age_check_of_a_shipment_that_joins_its_item() {
+    with_chain(0, async |run| {
+        let row = format!("7,Thing 0,4.00,{}", BARCODES[0]);
+        run.shops[0].import(&format!("{HEADER},age_min\n{row},21"), run.now_ms);
+        run.shops[1].import(&format!("{HEADER}\n{row}"), run.now_ms);
+        let item = run.start_with("8,Thing 6,1.00,").await;
+
+        run.transfer(0, 1, item).await;
+        run.sync_all().await;
+
+        assert!(run.shops[1].exceptions().contains("from the age of 21"));
+    })
+    .await;
+}
