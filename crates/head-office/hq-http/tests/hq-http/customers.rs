@@ -375,3 +375,28 @@ async fn a_debt_counts_before_its_store_has_reported_a_currency() {
 
     assert_status(office.operator().delete("/v1/customers/1").await, 409);
 }
+
+#[tokio::test]
+async fn the_name_in_a_row_decides_among_customers_with_its_number() {
+    let office = TestHq::open().await;
+    let shop = Shop::enroll(&office, 1).await;
+    let operator = office.operator();
+    let put = async |name: &str, phone: &str| {
+        let rows = json!([{ "customer_id": "1", "name": name, "phone": phone }]);
+        let _: Value = operator.put("/v1/customers", &rows).await.unwrap();
+    };
+    put("Ada", "555-0100").await;
+    let own: catalog::CustomerId = shop.0.tag().id("1");
+    shop.add(&own.0, "Bea").await;
+
+    put("Bea", "555-0199").await;
+
+    let records = shop.sync(Vec::new(), None).await.records;
+    let people = records.iter().map(|it| it.customer().unwrap());
+    let mut people =
+        Vec::from_iter(people.map(|it| {
+            [CustomerField::Name, CustomerField::Phone].map(|field| it.field_text(field))
+        }));
+    people.sort();
+    assert_eq!(people, [["Ada", "555-0100"], ["Bea", "555-0199"]]);
+}

@@ -41,13 +41,18 @@ pub(super) fn with_number(tx: &Tx<'_>, number: &CustomerId) -> Result<CustomerId
         return Ok(number.clone());
     }
 
-    let sql = "SELECT customer FROM customer WHERE customer LIKE $1";
-    let found = tx.fetch::<String>(sql, params![CustomerId::prefix_for(&number.0) + "%"])?;
-    let ids = found
-        .into_iter()
-        .map(CustomerId)
-        .filter(|id| id.number() == number.0);
+    let ids = in_stores(tx, number)?.into_iter();
     Ok(ids.exactly_one().unwrap_or_else(|_| number.clone()))
+}
+
+/// Returns the customers to whom stores have given a number.
+pub(super) fn in_stores(tx: &Tx<'_>, number: &CustomerId) -> Result<Vec<CustomerId>> {
+    let sql = "SELECT customer FROM customer WHERE customer LIKE $1";
+    let prefix = CustomerId::prefix_for(&number.0);
+    let mut ids = tx.query(sql, params![prefix + "%"], CustomerId)?;
+
+    ids.retain(|id| id.number() == number.0);
+    Ok(ids)
 }
 
 /// Returns a customer's number, followed by the numbers that were merged into it.

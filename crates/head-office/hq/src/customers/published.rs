@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use admin::AdminCommand;
-use catalog::{CustomerField, CustomerId, FilePart, ImportKind, Record, fold_text};
+use catalog::{CustomerField, CustomerId, FilePart, ImportKind, Record, RecordId, fold_text};
 use ledger::CustomerRecord;
 
-use super::{Directory, load};
+use super::{Directory, editing, load};
 use crate::sql::{Tx, params};
 use crate::{PublishOutcome, PublishRequest, PublishScope, Result, RowOutcome, bail};
 
@@ -66,18 +66,25 @@ impl CustomerRow {
     }
 }
 
-/// Returns the customer whom a row means. The chain's list must not overwrite another person whom a store happens to
-/// have given the same number.
+/// Returns the customer whom a row means. The name decides among people with the same number, so that the chain's list
+/// overwrites nobody who merely has that number too.
 fn identify(tx: &Tx<'_>, row: &CustomerRow) -> Result<CustomerId> {
-    let id = super::editing::with_number(tx, &row.id)?;
-    if id == row.id {
-        return Ok(id);
-    }
+    let Some(name) = row.fields.get(&CustomerField::Name) else {
+        return editing::with_number(tx, &row.id);
+    };
+    let has_name = |id: &CustomerId| -> Result<bool> {
+        let known = load(tx, id)?.and_then(|it| it.record.customer());
+        Ok(known.is_some_and(|it| fold_text(&it.name) == fold_text(name)))
+    };
 
-    let known = load(tx, &id)?.and_then(|it| it.record.customer());
-    let names = known.zip(row.fields.get(&CustomerField::Name));
-    let is_other = names.is_some_and(|(known, name)| fold_text(&known.name) != fold_text(name));
-    Ok(if is_other { row.id.clone() } else { id })
+    if row.id.is_valid() && !row.id.is_from_a_store() && !has_name(&row.id)? {
+        for id in editing::in_stores(tx, &row.id)? {
+            if has_name(&id)? {
+                return Ok(id);
+            }
+        }
+    }
+    Ok(row.id.clone())
 }
 
 /// The customers that were taken out of a request.
