@@ -87,7 +87,8 @@ pub(crate) fn withdraw(cx: &Cx, number: &str) -> OfficeResult<SavedChange> {
     let number = number.parse().map_err(|_| OfficeError::NotFound)?;
     let mut status = String::new();
     if !wait(head_office(cx).publication(number))?.is_withdrawn {
-        let outcome = wait(head_office(cx).withdraw(number, &actor(cx), now_ms()))?;
+        let outcome =
+            wait(head_office(cx).withdraw(number, &actor(cx), cx.is_confirmed(), now_ms()))?;
         let later = Vec::from_iter(outcome.repeated_by.iter().map(u64::to_string));
         if !later.is_empty() {
             status = t!(cx, "publishing-repeated", numbers = later.join(", "));

@@ -319,6 +319,10 @@ fn save_preferences(cx: &Cx) -> PageResult {
 }
 
 fn undo(cx: &Cx) -> PageResult {
+    if cx.has(form::DECLINED) {
+        return cx.redirect(&cx.back("/"));
+    }
+
     let saved = cx.undo(cx.param("change"))?;
     let done = if saved.id.is_some() {
         t!(cx, "undo-done")

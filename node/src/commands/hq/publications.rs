@@ -16,6 +16,9 @@ use crate::report::Report;
 pub struct HqWithdrawArgs {
     /// The publication's number, as shown by `lanemesh hq publications`.
     number: u64,
+    /// Go ahead even if items go off sale, or a store's only manager stays.
+    #[arg(long)]
+    yes: bool,
     #[command(flatten)]
     office: HqConnection,
 }
@@ -77,7 +80,10 @@ fn store_line(store: &PublicationProgress) -> String {
 }
 
 pub fn withdraw(args: &HqWithdrawArgs) -> Result<Report> {
-    let path = format!("/v1/publications/{}/withdrawal", args.number);
+    let path = format!(
+        "/v1/publications/{}/withdrawal?confirm={}",
+        args.number, args.yes
+    );
     let WithdrawalOutcome {
         number,
         repeated_by,

@@ -254,10 +254,23 @@ async fn publish(caller: Caller, body: Bytes) -> JsonResult<PublishResponse> {
     }))
 }
 
-async fn withdraw(caller: Caller, Path(number): Path<u64>) -> JsonResult<WithdrawalOutcome> {
-    Ok(Json(
-        caller.hq.withdraw(number, &caller.actor, now_ms()).await?,
-    ))
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct WithdrawalQuery {
+    /// Whether to go ahead even if items go off sale, or a store's only manager stays. Otherwise that causes status 409.
+    confirm: Option<bool>,
+}
+
+async fn withdraw(
+    caller: Caller,
+    Path(number): Path<u64>,
+    Query(query): Query<WithdrawalQuery>,
+) -> JsonResult<WithdrawalOutcome> {
+    let is_confirmed = query.confirm == Some(true);
+    let outcome = caller
+        .hq
+        .withdraw(number, &caller.actor, is_confirmed, now_ms());
+    Ok(Json(outcome.await?))
 }
 
 async fn set_region(

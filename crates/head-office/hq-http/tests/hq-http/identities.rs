@@ -412,7 +412,7 @@ impl Run {
         self.trace.push(format!("head office withdraws {number}"));
         let actor = admin::Actor::unrestricted("Ada");
         self.hq
-            .withdraw(number, &actor, self.now_ms + 2000)
+            .withdraw(number, &actor, true, self.now_ms + 2000)
             .await
             .unwrap();
     }

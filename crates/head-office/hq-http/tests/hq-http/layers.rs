@@ -417,7 +417,10 @@ impl Run {
             9..11 if !self.log.is_empty() => {
                 let number = self.log[self.rng.usize(..self.log.len())].number;
                 note(format!("is idle while {number} is withdrawn"));
-                self.hq.withdraw(number, &actor, now_ms).await.unwrap();
+                self.hq
+                    .withdraw(number, &actor, true, now_ms)
+                    .await
+                    .unwrap();
                 self.log.retain(|it| it.number != number);
             }
             11 => {
@@ -654,7 +657,7 @@ async fn run_case(hq: &HeadOffice, steps: &str) -> String {
             }
             "withdraw" => {
                 _ = hq
-                    .withdraw(what.parse().unwrap(), &request.actor, now_ms)
+                    .withdraw(what.parse().unwrap(), &request.actor, true, now_ms)
                     .await
                     .unwrap()
             }
@@ -721,10 +724,10 @@ async fn a_withdrawal_keeps_an_added_tax_and_restores_a_changed_one() {
     }
     online.sync(hq, &[], now_ms).await;
 
-    let refusal = hq.withdraw(1, &actor, now_ms).await.unwrap_err();
+    let refusal = hq.withdraw(1, &actor, true, now_ms).await.unwrap_err();
     assert_contains(refusal, "a new tax");
-    hq.withdraw(2, &actor, now_ms).await.unwrap();
-    hq.withdraw(3, &actor, now_ms).await.unwrap();
+    hq.withdraw(2, &actor, true, now_ms).await.unwrap();
+    hq.withdraw(3, &actor, true, now_ms).await.unwrap();
 
     let update = hq.records_update(PublishScope::Chain, None, now_ms);
     let records = update.await.unwrap().unwrap().records;

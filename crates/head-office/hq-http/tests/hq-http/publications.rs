@@ -66,7 +66,7 @@ async fn publish(office: &TestHq, scope: &str, csv: &str) -> u64 {
 }
 
 async fn withdraw(office: &TestHq, number: u64) -> Result<WithdrawalOutcome, OperatorError> {
-    let path = format!("/v1/publications/{number}/withdrawal");
+    let path = format!("/v1/publications/{number}/withdrawal?confirm=true");
     office.operator().post(&path, &()).await
 }
 
@@ -376,7 +376,7 @@ async fn one_staff_change_needs_a_second_person_who_may_manage_staff() {
         let draft = hq.decide_draft(id.clone(), approver, true, now_ms()).await;
         assert_eq!(draft.ok().and_then(|it| it.number()), number);
     }
-    assert!(hq.withdraw(1, &publisher, now_ms()).await.is_err());
+    assert!(hq.withdraw(1, &publisher, true, now_ms()).await.is_err());
 }
 
 #[tokio::test]

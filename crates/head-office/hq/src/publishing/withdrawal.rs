@@ -2,8 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use admin::{Actor, Permit};
-use catalog::{ItemId, ItemValue, LayerWrite, Record, RecordId, RecordSection, RecordWrite};
+use admin::{Actor, AdminState, Permit, Question};
+use catalog::{
+    Employee, ItemId, ItemValue, LayerWrite, Record, RecordId, RecordSection, RecordWrite,
+    Reference,
+};
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -11,10 +15,11 @@ use super::log::{PublicationLock, PublicationPurpose, PublicationSummary};
 use super::records::{covers, is_permanent};
 use super::scopes::{ScopeStore, unpack};
 use super::slots::{self, ScopedWrite};
+use super::state::{LOOKUPS_MAX, ScopeState};
 use super::{PublishScope, PublishedChange, indexable};
 use crate::access::authorize;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, Result, bail};
+use crate::{HeadOffice, HqError, Result, bail};
 
 /// The result of withdrawing a publication.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -196,12 +201,77 @@ fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedW
     }
 }
 
+/// Returns the records that these writes are about, as a scope has them now.
+fn records_in(state: &ScopeState<'_>, writes: &[ScopedWrite]) -> Result<Vec<Record>> {
+    if writes.len() > LOOKUPS_MAX {
+        state.load_catalog();
+    }
+
+    let keys = BTreeSet::from_iter(writes.iter().map(|it| &it.key));
+    let records = Vec::from_iter(
+        keys.into_iter()
+            .filter_map(|(section, id)| state.find(*section, id)),
+    );
+    state.check().map(|()| records)
+}
+
+/// Asks about the items that a withdrawal takes off sale, and the managers whom it cannot remove. `before` has the
+/// records from before the withdrawal, and `state` those after it.
+fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
+    if before.len() > LOOKUPS_MAX {
+        state.load_catalog();
+    }
+
+    let mut ended = Vec::new();
+    let mut managers = Vec::new();
+    for record in before {
+        match record {
+            Record::Item(old)
+                if !old.archived && state.item(&old.id).is_none_or(|it| it.archived) =>
+            {
+                ended.push(&old.description);
+            }
+            Record::Employee(old) if old.is_active_manager() => managers.push(&old.name),
+            _ => {}
+        }
+    }
+
+    let mut unmanaged = Vec::new();
+    if !managers.is_empty() {
+        for store in &state.stores {
+            let own = state.of_store(store.store)?;
+            if !own.employees().iter().any(Employee::is_active_manager) {
+                unmanaged.push(&store.name);
+            }
+            own.check()?;
+        }
+    }
+
+    let mut questions = Vec::new();
+    if let Some(name) = ended.first() {
+        let count = ended.len();
+        questions.push(Question(i18n::admin::WithdrawsItems { count, name }.note()));
+    }
+    if !unmanaged.is_empty() {
+        let question = i18n::admin::LastManager {
+            count: unmanaged.len(),
+            stores: unmanaged.iter().join(", "),
+            names: managers.iter().join(" / "),
+        };
+        questions.push(Question(question.note()));
+    }
+    state.check().map(|()| questions)
+}
+
 impl HeadOffice {
     /// Withdraws a publication. Each field that it set returns to the value that it would have without it.
+    ///
+    /// Unless `is_confirmed`, fails with [`HqError::Question`] if that takes items off sale or cannot remove a manager.
     pub async fn withdraw(
         &self,
         number: u64,
         actor: &Actor,
+        is_confirmed: bool,
         now_ms: u64,
     ) -> Result<WithdrawalOutcome> {
         let actor = actor.clone();
@@ -252,8 +322,29 @@ impl HeadOffice {
                 );
             }
 
+            let mut before = Vec::new();
+            if !is_confirmed {
+                for scope in &summary.scopes {
+                    before.push((
+                        scope,
+                        records_in(&ScopeState::load(tx, scope, now_ms)?, &void)?,
+                    ));
+                }
+            }
+
             mark_withdrawn(tx, &void)?;
             let edits = withdraw_later_edits(tx, &void)?;
+
+            // An error rolls the transaction back.
+            let mut questions = Vec::new();
+            for (scope, records) in before {
+                questions.extend(review(&records, &ScopeState::load(tx, scope, now_ms)?)?);
+            }
+            questions.dedup();
+            if !questions.is_empty() {
+                return Err(HqError::Question(questions));
+            }
+
             let repeated_by = repeating_publications(tx, &void)?;
             tx.audit(
                 &actor.name,

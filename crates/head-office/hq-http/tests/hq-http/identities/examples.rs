@@ -1355,7 +1355,10 @@ async fn a_withdrawal_names_the_publication_that_keeps_its_items_on_sale() {
         let actor = admin::Actor::unrestricted("Ada");
 
         for (number, later, price) in [(first, second, Some(210)), (second, None, None)] {
-            let outcome = run.hq.withdraw(number.unwrap(), &actor, run.now_ms).await;
+            let outcome = run
+                .hq
+                .withdraw(number.unwrap(), &actor, true, run.now_ms)
+                .await;
             run.sync_all().await;
 
             assert_eq!(outcome.unwrap().repeated_by, BTreeSet::from_iter(later));
@@ -1547,4 +1550,43 @@ async fn a_store_hears_of_the_age_check_of_a_shipment_that_joins_its_item() {
         assert!(run.shops[1].exceptions().contains("from the age of 21"));
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_withdrawal_asks_before_it_ends_sales_or_leaves_a_manager_in_office() {
+    for (file, question) in [
+        (
+            "item_id,description,price\n9,Thing 6,2.00",
+            Some("go off sale: 1, such as Thing 6"),
+        ),
+        (
+            "employee_id,name,role,pin\n9,Ada,manager,5820",
+            Some("Ada keeps a manager"),
+        ),
+        ("employee_id,name,role,pin\n9,Ada,cashier,5820", None),
+        ("item_id,price\n8,1.10", None),
+    ] {
+        with_chain(0, async |run| {
+            run.start_with("7,Thing 5,1.00,").await;
+            run.publish(format!("{HEADER}\n8,Thing 7,1.00,")).await;
+            let number = run.publish(file.to_owned()).await.unwrap();
+            let actor = admin::Actor::unrestricted("Ada");
+
+            let outcome = run.hq.withdraw(number, &actor, false, run.now_ms).await;
+
+            let asked = outcome.err().map(|it| it.to_string());
+            assert_eq!(asked.is_some(), question.is_some(), "{file}: {asked:?}");
+            assert!(
+                asked
+                    .iter()
+                    .zip(question)
+                    .all(|(asked, it)| asked.contains(it)),
+                "{asked:?}"
+            );
+
+            let summary = run.hq.publication(number).await.unwrap();
+            assert_eq!(summary.is_withdrawn, question.is_none());
+        })
+        .await;
+    }
 }
