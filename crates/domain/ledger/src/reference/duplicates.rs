@@ -225,7 +225,7 @@ impl StoreView<'_> {
         let by_number = || {
             let number = item.id.number();
             let own = self.item_by_code(&ItemCode::internal(number))?;
-            (!item.has_barcode()).then(|| (number.to_owned(), own))
+            (!item.has_barcode() && own.id != item.id).then(|| (number.to_owned(), own))
         };
 
         let namesake = by_code().or_else(by_number).map(|(code, own)| {

@@ -383,7 +383,8 @@ impl Rules<'_> {
                 // Head office passes another store's item on without a review.
                 let is_passed_on = matches!(source, ChangeSource::Publication { .. })
                     && change.published.is_none();
-                if is_passed_on && old.is_none() && !item.archived {
+                let was_on_sale = matches!(&old, Some(Record::Item(old)) if !old.archived);
+                if is_passed_on && !was_on_sale && !item.archived {
                     let is_foreign = item.tax.at_home().is_some()
                         || (new_taxes.contains(&item.tax) && !item.tax.is_untaxed());
                     let tax = if is_foreign && named_taxes.insert(item.tax.clone()) {

@@ -1590,3 +1590,24 @@ async fn a_withdrawal_asks_before_it_ends_sales_or_leaves_a_manager_in_office() 
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_store_hears_of_the_tax_on_a_shipment_of_a_withdrawn_item() {
+    with_chain(0, async |run| {
+        run.shops[0].import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
+        run.shops[0].import(&format!("{HEADER},tax\n7,Thing 5,9.00,,liquor"), run.now_ms);
+        let item = run.start_with("8,Thing 6,1.00,").await;
+        run.adopt(0, item.clone()).await;
+        run.sync_all().await;
+        run.withdraw(run.creations[0]).await;
+        run.sync_all().await;
+
+        run.transfer(0, 1, item).await;
+        run.sync_all().await;
+
+        let notices = run.shops[1].exceptions();
+        assert!(notices.contains("Liquor (12%)"), "{notices}");
+        assert!(!notices.contains("with the number"), "{notices}");
+    })
+    .await;
+}
