@@ -386,33 +386,48 @@ pub fn describe_sale_terms(item: &Item, tax: Option<TaxCategory>) -> String {
 
 /// Names the changes besides the price that merging each pair's first item into its second makes. `scheduled` has the
 /// items with changes that have yet to start. `tax_of` looks up a tax in the store that has created an item.
-pub fn merge_effects(
-    pairs: &[(Item, Item)],
+pub fn merge_effects<'a>(
+    pairs: &'a [(Item, Item)],
     scheduled: &BTreeSet<ItemId>,
     tax_of: &dyn Fn(&ItemId, &TaxId) -> Option<TaxCategory>,
 ) -> Vec<Note> {
-    let changed = pairs
+    let terms = |it: &'a Item| (&it.tax, it.age_min, it.deposit.map(money::Money::minor));
+    let store_of = |own: &'a Item| own.id.0.strip_prefix(own.id.number());
+
+    let mut kinds = BTreeMap::<_, Vec<_>>::new();
+    for (own, chains) in pairs
         .iter()
-        .filter(|(own, chains)| {
-            (&own.tax, own.age_min, own.deposit) != (&chains.tax, chains.age_min, chains.deposit)
-        })
-        .collect_vec();
-    let changed = changed.first().map(|(own, chains)| {
+        .filter(|(own, chains)| terms(own) != terms(chains))
+    {
+        let kind = (store_of(own), terms(own), terms(chains));
+        kinds.entry(kind).or_default().push((own, chains));
+    }
+
+    // Two ids may name the same tax.
+    let changed = kinds.values().filter_map(|same| {
+        let (own, chains) = same[0];
         let [old, new] = [own, chains].map(|it| describe_sale_terms(it, tax_of(&own.id, &it.tax)));
-        admin::MergedTerms {
-            count: changed.len(),
+        let is_changed = old != new;
+
+        let note = admin::MergedTerms {
+            count: same.len(),
             name: &own.description,
             old,
             new,
-        }
-        .note()
+        };
+        is_changed.then(|| note.note())
     });
+
+    let mut notes = Vec::from_iter(changed);
+    if notes.len() > QUESTIONS_MAX {
+        let count = notes.split_off(QUESTIONS_MAX).len();
+        notes.push(admin::MoreQuestions { count }.note());
+    }
 
     let mut by_store = BTreeMap::<_, Vec<&str>>::new();
     for (own, chains) in pairs {
-        let tag = own.id.0.strip_prefix(own.id.number());
         by_store
-            .entry((&chains.id, tag))
+            .entry((&chains.id, store_of(own)))
             .or_default()
             .push(&own.description);
     }
@@ -435,7 +450,8 @@ pub fn merge_effects(
         .note()
     });
 
-    [changed, joined, dropped].into_iter().flatten().collect()
+    notes.extend([joined, dropped].into_iter().flatten());
+    notes
 }
 
 /// Asks about a file that gives an employee's number to somebody else, who would share their PIN and their history.

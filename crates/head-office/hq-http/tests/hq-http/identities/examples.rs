@@ -1611,3 +1611,21 @@ async fn a_store_hears_of_the_tax_on_a_shipment_of_a_withdrawn_item() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_merge_names_each_way_in_which_it_changes_terms() {
+    with_chain(0, async |run| {
+        let [one, other] = BARCODES;
+        run.shops[0].import(&format!("{HEADER}\n8,Thing 1,1.00,{other}"), run.now_ms);
+        run.start_with(&format!("7,Thing 0,1.00,{one}")).await;
+
+        let rows = format!("50,Thing 0,1.00,{one},18,\n51,Thing 1,1.00,{other},,0.25");
+        run.publish(format!("{HEADER},age_min,deposit\n{rows}"))
+            .await;
+
+        for change in ["Thing 0 goes from", "Thing 1 goes from"] {
+            assert!(run.questions.contains(change), "{}", run.questions);
+        }
+    })
+    .await;
+}
