@@ -252,22 +252,22 @@ impl Reporter {
 
     /// Reports all changes and fetches any news. Returns the number of pages of items that it read.
     async fn round(&mut self, core: &Core) -> Option<u32> {
+        if self.merged != Some(read(core, |store| Ok(store.version()))?)
+            && let Some((version, merged)) = merging::merge_duplicates(&self.register).await
+        {
+            self.merged = Some(version);
+
+            // Whatever stock cannot move now is found again with the levels.
+            for id in &merged {
+                self.reported.levels.remove(id);
+            }
+            merging::move_stock(&self.register, &merged).await;
+        }
+
         let state = Some((core.journal.heads(), core.clock.wall_ms() / DAY_MS));
         let mut pages = 0;
         if self.reported.state != state {
             self.reported.state = state;
-            if self.merged != Some(read(core, |store| Ok(store.version()))?)
-                && let Some((version, merged)) = merging::merge_duplicates(&self.register).await
-            {
-                self.merged = Some(version);
-
-                // Whatever stock cannot move now is found again with the levels.
-                for id in &merged {
-                    self.reported.levels.remove(id);
-                }
-                merging::move_stock(&self.register, &merged).await;
-            }
-
             // Levels go first. An allocation in between then counts a shipment twice as gone, not as there.
             pages = self.report_levels(core).await?;
             self.report_documents(core).await?;
