@@ -119,6 +119,7 @@ fn listed_title(cx: &Cx, listed: &ListedPublication) -> String {
     let change = title(cx, listed.headline.as_ref(), listed.summary.records);
     match listed.summary.purpose {
         PublicationPurpose::Withdrawal { .. } => t!(cx, "publishing-withdrawal", change = change),
+        PublicationPurpose::Arrival => t!(cx, "publishing-arrival"),
         _ => change,
     }
 }

@@ -125,6 +125,7 @@ publishing-approve = Freigeben und veröffentlichen
 publishing-approved-by = Freigegeben von { $name }.
 publishing-before = Vorher
 publishing-catch-up = Aktuelle Werte für eine Filiale
+publishing-arrival = Artikel aus einer anderen Filiale
 publishing-change = Änderung
 publishing-changes = Änderungen
 publishing-decline = Ablehnen

@@ -125,6 +125,7 @@ publishing-approve = Approve and publish
 publishing-approved-by = Approved by { $name }.
 publishing-before = Before
 publishing-catch-up = Current values for a store
+publishing-arrival = Items from another store
 publishing-change = Change
 publishing-changes = Changes
 publishing-decline = Decline

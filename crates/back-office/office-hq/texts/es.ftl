@@ -125,6 +125,7 @@ publishing-approve = Aprobar y publicar
 publishing-approved-by = Aprobado por { $name }.
 publishing-before = Antes
 publishing-catch-up = Valores actuales para una tienda
+publishing-arrival = Artículos de otra tienda
 publishing-change = Cambio
 publishing-changes = Cambios
 publishing-decline = Rechazar

@@ -125,6 +125,7 @@ publishing-approve = Approuver et publier
 publishing-approved-by = Approuvé par { $name }.
 publishing-before = Avant
 publishing-catch-up = Valeurs actuelles pour un magasin
+publishing-arrival = Articles d’un autre magasin
 publishing-change = Modification
 publishing-changes = Modifications
 publishing-decline = Refuser

@@ -62,6 +62,7 @@ fn publication_line(publication: &PublicationSummary) -> String {
             .map(|start| format!(" (starts at {start})"))
             .unwrap_or_default(),
         PublicationPurpose::Withdrawal { of } => format!(" (withdraws {of})"),
+        PublicationPurpose::Arrival => " (items from another store)".to_owned(),
         PublicationPurpose::CatchUp => " (repeats current values)".to_owned(),
     };
     format!("{number:>6}  {records} records by {author}, for {scopes}{note}")

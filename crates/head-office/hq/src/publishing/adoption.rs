@@ -320,7 +320,7 @@ fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
         after,
     }));
     let mut summary = lock.summary(
-        PublicationPurpose::Change,
+        PublicationPurpose::Arrival,
         TRANSFER_AUTHOR,
         vec![scope],
         now_ms,

@@ -28,6 +28,8 @@ pub enum PublicationPurpose {
     /// It sends current values to a store that changed its region, or that missed them because head office
     /// was restored from a backup.
     CatchUp,
+    /// It sends a store the items of a transfer or a return that only another store has.
+    Arrival,
 }
 
 /// A publication, without its records.

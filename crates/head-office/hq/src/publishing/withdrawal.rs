@@ -289,7 +289,7 @@ impl HeadOffice {
             } else if summary.purpose != PublicationPurpose::Change {
                 bail!(
                     Conflict,
-                    "publication {number} only repeats other publications, so it cannot be \
+                    "publication {number} only passes on existing values, so it cannot be \
                      withdrawn: publish the values that you want"
                 );
             }
