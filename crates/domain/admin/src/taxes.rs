@@ -27,19 +27,31 @@ pub(crate) fn follow_twins(writes: &[RecordWrite], state: &dyn AdminState) -> Ve
     }
 
     let all = state.taxes();
-    let followers = written.iter().filter_map(|write| {
-        let old = state.tax(&write.key().1.as_str().into())?;
-        let Record::Tax(new) = write.apply(Some(&Record::Tax(old.clone())))? else {
-            return None;
+    let mut followers = Vec::new();
+    for write in &written {
+        let Some(old) = state.tax(&write.key().1.as_str().into()) else {
+            continue;
+        };
+        let new = match write.apply(Some(&Record::Tax(old.clone()))) {
+            Some(Record::Tax(new)) if new != old => new,
+            _ => continue,
         };
 
-        // The store's own version of a tax that came with an item is the one that is charged.
+        // The store's own version of a tax that came with an item is the one that is charged. Their name ties the two.
         let own = old.own_version(&all);
-        let id = own.or(twin_of(&old, &all))?.id.clone();
-        let is_written = written.iter().any(|it| it.key().1 == id.0);
-        (new != old && !is_written).then(|| Record::Tax(TaxCategory { id, ..new }).into())
-    });
-    followers.collect()
+        let id = own.map_or(&old.id, |it| &it.id);
+        let is_untied = |sent: &&TaxCategory| {
+            new.name != old.name && sent.own_version(&all).is_some_and(|it| it.id == *id)
+        };
+
+        let others = own.or(twin_of(&old, &all)).into_iter();
+        for other in others.chain(all.iter().filter(is_untied)) {
+            if written.iter().all(|it| it.key().1 != other.id.0) {
+                followers.push(Record::Tax(new.with_id(&other.id)).into());
+            }
+        }
+    }
+    followers
 }
 
 #[cfg(test)]
