@@ -201,8 +201,8 @@ fn insert_item(store: &StoreView<'_>, records: &mut SiteRecords, item: Item) {
     }
 
     let is_own = store.store_tag().is_some_and(|tag| tag.owns(&item.id));
-    if item.id.is_from_a_store() && !is_own {
-        let number = item.id.number();
+    let number = item.id.number();
+    if (item.id.is_from_a_store() && !is_own) || records.foreign_numbers.contains_key(number) {
         match store.other_stores_item(number) {
             Some(id) => records.foreign_numbers.insert(number.to_owned(), id),
             None => records.foreign_numbers.remove(number),

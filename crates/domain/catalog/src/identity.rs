@@ -247,7 +247,10 @@ impl dyn Reference + '_ {
         let plu = ItemCode::parse_plu(text).ok();
         let holders = [code].into_iter().chain(&plu).filter_map(holder);
         let mut own_holders = holders
-            .filter(|id| numbered.id.is_from_a_store() || own.is_some_and(|own| own.owns(id)))
+            .filter(|id| {
+                let is_own = own.is_some_and(|own| own.owns(id));
+                is_own || (numbered.id.is_from_a_store() && id.number() != text)
+            })
             .filter_map(|id| self.current_item(&id));
 
         // A leftover label of an archived item must not sell the chain's goods with that number.

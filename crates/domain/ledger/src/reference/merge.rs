@@ -364,7 +364,12 @@ impl Rules<'_> {
             if let ChangeSource::Publication { number, .. } | ChangeSource::Announced { number } =
                 source
             {
-                history.note_publication(number);
+                let brings_back = matches!(
+                    (&old, &new),
+                    (Some(Record::Item(old)), Record::Item(new))
+                        if old.archived && !new.archived && new.id.is_from_a_store()
+                );
+                history.note_publication(number, brings_back);
             }
 
             // The conflicts of a repeated write were reported when it first arrived.

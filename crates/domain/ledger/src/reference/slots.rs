@@ -124,7 +124,7 @@ fn winner<'a>(writes: &[&'a Write], rule: ConflictRule) -> Option<&'a Write> {
 pub(crate) struct RecordHistory {
     /// In ascending order.
     writes: Vec<Write>,
-    /// The first publication that has mentioned the record.
+    /// The publication that has brought the record to the store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     arrival: Option<u64>,
 }
@@ -138,8 +138,12 @@ impl RecordHistory {
         self.arrival
     }
 
-    pub fn note_publication(&mut self, number: u64) {
-        self.arrival = Some(self.arrival.map_or(number, |first| first.min(number)));
+    /// Records a publication that mentions the record. The first one counts, unless a later one `brings_back` the record.
+    pub fn note_publication(&mut self, number: u64, brings_back: bool) {
+        self.arrival = match self.arrival {
+            Some(first) if !brings_back => Some(first.min(number)),
+            _ => Some(number),
+        };
     }
 
     pub fn has_published(&self) -> bool {

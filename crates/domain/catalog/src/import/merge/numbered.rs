@@ -84,15 +84,18 @@ impl Numbered<'_> {
         let new_id = self.store.new_id(number);
 
         let is_guess = id != new_id && id.0 != number && self.store.item(&new_id).is_none();
-        let is_other = |name: &String| {
-            self.store
-                .item(&id)
-                .is_some_and(|it| it.description != *name)
+        let (true, Some(name)) = (is_guess, &self.description) else {
+            return id;
         };
-        if is_guess && self.description.as_ref().is_some_and(is_other) {
-            new_id
-        } else {
+
+        let is_named = |id: &ItemId| self.store.item(id).map(|it| it.description == *name);
+        let chains = ItemId::from(number);
+        if is_named(&id) != Some(false) {
             id
+        } else if is_named(&chains) == Some(true) {
+            chains
+        } else {
+            new_id
         }
     }
 

@@ -1629,3 +1629,22 @@ async fn a_merge_names_each_way_in_which_it_changes_terms() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn an_item_that_comes_back_does_not_take_its_number_from_the_chains() {
+    with_chain(0, async |run| {
+        let item = run.start_with("7,Thing 5,2.00,").await;
+        run.adopt(0, item.clone()).await;
+        run.sync_all().await;
+        run.withdraw(run.creations[0]).await;
+        run.sync_all().await;
+        run.publish(format!("{HEADER}\n7,Thing 6,35.00,")).await;
+        run.sync_all().await;
+
+        run.transfer(0, 1, item).await;
+        run.sync_all().await;
+
+        assert_eq!(run.price_in(1, "7"), Some(3500));
+    })
+    .await;
+}
