@@ -7,6 +7,7 @@ pub(crate) mod change_set;
 pub(crate) mod conflicts;
 pub(crate) mod duplicates;
 pub(crate) mod merge;
+pub(crate) mod own_terms;
 pub(crate) mod publish;
 pub(crate) mod slots;
 pub(crate) mod undo;

@@ -219,6 +219,18 @@ fn drop_blank_terms(
     new.record.fields().is_empty()
 }
 
+/// Leaves the tax of a form's new items to each store, which may have its own for their category or product.
+fn drop_standard_tax(writes: &mut [RecordWrite], state: &ScopeState<'_>) {
+    for write in writes.iter_mut().filter(|it| it.creates()) {
+        if let Some(Record::Item(item)) = write.apply(None)
+            && item.tax.0 == TaxId::STANDARD
+            && state.item(&item.id).is_none()
+        {
+            *write = write.restricted(&|field| field != "tax");
+        }
+    }
+}
+
 /// Returns the writes that end the pilots of a value, which are the narrower slots that hold it.
 pub(super) fn end_pilots(
     new: &ScopedWrite,
@@ -463,6 +475,12 @@ impl PublishPlan {
             _ => {}
         }
 
+        let leaves_tax_open = match &command {
+            AdminCommand::SaveItem { fields, .. } => fields.tax.is_none(),
+            AdminCommand::SaveProduct(product) => product.shared.tax.is_none(),
+            _ => false,
+        };
+
         // The questions of all scopes are asked together, and approvers see them even once they are answered.
         let change = AdminRequest::new(command);
         let mut decision = admin::decide(&request.actor, change.clone(), state);
@@ -478,6 +496,10 @@ impl PublishPlan {
             Decision::Question(questions) => return Err(HqError::Question(questions)),
             Decision::Change(change) => change,
         };
+        if leaves_tax_open {
+            drop_standard_tax(&mut change.writes, state);
+        }
+
         let questions = identities::review(&change, state)?;
         self.questions.retain(|it| !questions.contains(it));
         self.questions.extend(questions);

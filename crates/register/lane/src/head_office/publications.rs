@@ -123,6 +123,7 @@ fn add_group(
     let taxes = OwnTaxes::read(&store)?;
 
     let mut complete = Vec::new();
+    let mut created = Vec::new();
     let mut implied = Vec::new();
     let mut introduced = Vec::new();
     let mut rejected = Vec::new();
@@ -134,10 +135,10 @@ fn add_group(
         if let RecordWrite::Implied(record) = write {
             match *record {
                 _ if !is_set => {}
-                Record::Item(item) => introduced.push(Record::Item(Item {
+                Record::Item(item) => introduced.push(Item {
                     tax: taxes.resolve(&item.tax),
                     ..item
-                })),
+                }),
                 Record::Stock { item, milli, cost } => {
                     let stock = missing_stock(item, milli, cost, &store)?;
                     complete.extend(stock.map(|it| (it, [Record::WHOLE.into()].into())));
@@ -155,18 +156,35 @@ fn add_group(
         } else if key.0 != RecordSection::Stock || store.item(&key.1.as_str().into()).is_some() {
             adopt_edited_item(&mut write, &store);
             match usable_record(&write, before.as_ref(), &taxes, &store) {
+                Ok(Record::Item(item)) if before.is_none() => created.push((item, write.fields())),
                 Ok(record) => complete.push((record, write.fields())),
                 Err(reason) => rejected.push((key.1, reason)),
             }
         }
     }
-    store.check_read_errors()?;
+
+    store.add_own_terms(
+        created
+            .iter_mut()
+            .map(|(item, fields)| (item, |field: &str| fields.contains(field))),
+    )?;
+    complete.extend(
+        created
+            .into_iter()
+            .map(|(item, fields)| (Record::Item(item), fields)),
+    );
+
+    // Another store's item keeps its terms, but must not escape an age check.
+    store.add_own_terms(introduced.iter_mut().filter(|it| !it.archived).map(|item| {
+        let has_age = item.age_min.is_some();
+        (item, move |field: &str| field != "age_min" || has_age)
+    }))?;
 
     for (id, reason) in rejected {
         staged.reject(&id, reason);
     }
     if !introduced.is_empty() {
-        staged.introduce(introduced)?;
+        staged.introduce(introduced.into_iter().map(Record::Item).collect())?;
     }
     if !implied.is_empty() {
         // A department or tax that an item merely mentions must not hide one that is published later.

@@ -40,13 +40,10 @@ fn is_new(cx: &Cx) -> bool {
 
 /// Returns whether the form offers to leave a new item's tax to its category.
 pub(super) fn leaves_tax_open(cx: &Cx) -> bool {
-    !cx.has("id")
-        && cx
-            .site
-            .settings
-            .categories
-            .values()
-            .any(|it| it.tax.is_some())
+    let mut defaults = cx.site.settings.categories.values();
+
+    // Each of several stores may have defaults of its own.
+    !cx.has("id") && (!cx.is_one_store() || defaults.any(|it| it.tax.is_some()))
 }
 
 /// Returns the item that the form starts with.

@@ -23,6 +23,14 @@ impl Run {
         self.now_ms += 60_000;
     }
 
+    async fn submit_form(&mut self, command: AdminCommand) {
+        let mut request = PublishRequest::new("Ada", Vec::new());
+        request.change.command = command;
+        request.is_form = true;
+
+        self.submit(request).await.unwrap();
+    }
+
     fn price_in(&self, shop: usize, label: &str) -> Option<i64> {
         let item = self.shops[shop].scan(label)?;
         (!item.archived).then_some(item.price.minor())
@@ -1645,6 +1653,106 @@ async fn an_item_that_comes_back_does_not_take_its_number_from_the_chains() {
         run.sync_all().await;
 
         assert_eq!(run.price_in(1, "7"), Some(3500));
+    })
+    .await;
+}
+
+/// Returns the tax's name, the minimum age and whether there is a deposit.
+fn terms_in(shop: &Shop, name: &str) -> (String, Option<u8>, bool) {
+    let item = shop
+        .items()
+        .into_iter()
+        .find(|it| !it.archived && it.description.contains(name));
+    let item = item.unwrap();
+
+    (
+        shop.view().tax(&item.tax).unwrap().name,
+        item.age_min,
+        item.deposit.is_some(),
+    )
+}
+
+#[tokio::test]
+async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
+    for is_form in [false, true] {
+        with_chain(0, async |run| {
+            let shop = &mut run.shops[0];
+            shop.import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
+            let mut settings = catalog::Settings::clone(&shop.view().settings());
+            let defaults = catalog::CategoryDefaults {
+                tax: Some("liquor".into()),
+                age_min: Some(21),
+                ebt: None,
+            };
+            let wine = catalog::Category::new(&"wine".into(), None);
+            settings.categories.insert(wine, defaults);
+            shop.edit(
+                Edit::new("owner", vec![Record::Settings(settings)]),
+                run.now_ms,
+            );
+            run.start_with("7,Thing 5,1.00,").await;
+
+            if is_form {
+                let fields = admin::ItemFields {
+                    description: Some("Thing 6".to_owned()),
+                    price: Some("9.00".to_owned()),
+                    department: Some("Wine".to_owned()),
+                    ..Default::default()
+                };
+                run.submit_form(AdminCommand::SaveItem {
+                    item: None,
+                    fields: fields.into(),
+                })
+                .await;
+            } else {
+                run.publish(format!("{HEADER},department\n9,Thing 6,9.00,,Wine"))
+                    .await;
+            }
+            run.sync_all().await;
+
+            let terms = [0, 1].map(|shop| terms_in(&run.shops[shop], "Thing 6"));
+            let expected = [("Liquor", Some(21)), ("Sales tax", None)];
+            assert_eq!(
+                terms,
+                expected.map(|(tax, age)| (tax.to_owned(), age, false))
+            );
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_new_variant_of_the_chain_gets_the_terms_that_its_product_has_in_a_store() {
+    with_chain(0, async |run| {
+        let code = BARCODES[0];
+        run.shops[0].import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
+        let row = format!("7,Thing 0,2.00,{code},21,0.10,liquor");
+        run.shops[0].import(&format!("{HEADER},age_min,deposit,tax\n{row}"), run.now_ms);
+        run.start_with("8,Thing 6,1.00,").await;
+        run.publish(format!("{HEADER}\n5002,Thing 0,2.00,{code}"))
+            .await;
+        run.sync_all().await;
+
+        let product = admin::ProductFields {
+            item: Some("5002".into()),
+            shared: admin::ItemFields::default(),
+            options: vec![(
+                "Flavor".to_owned(),
+                ["Cherry", "Grape"].map(String::from).into(),
+            )],
+        };
+        run.submit_form(AdminCommand::SaveProduct(product.into()))
+            .await;
+        run.sync_all().await;
+
+        for flavor in ["Cherry", "Grape"] {
+            let terms = [0, 1].map(|shop| terms_in(&run.shops[shop], flavor));
+            let expected = [("Liquor", Some(21), true), ("Sales tax", None, false)];
+            assert_eq!(
+                terms,
+                expected.map(|(tax, age, deposit)| (tax.to_owned(), age, deposit))
+            );
+        }
     })
     .await;
 }
