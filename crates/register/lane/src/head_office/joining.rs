@@ -140,8 +140,18 @@ impl JoinReview {
                 _ => None,
             })
         };
+        let kept = review.kept_taxes();
+        let kept_tax = |id: &TaxId| {
+            kept.iter().find_map(|record| match record {
+                Record::Tax(tax) if tax.id == *id => Some(tax.clone()),
+                _ => None,
+            })
+        };
         review.merge_effects = admin::merge_effects(&review.duplicates, &scheduled, &|_, id| {
-            store.tax(id).or_else(|| published_tax(id))
+            store
+                .tax(id)
+                .or_else(|| kept_tax(id))
+                .or_else(|| published_tax(id))
         });
         Ok(review)
     }
