@@ -30,8 +30,10 @@ const PAUSE_AFTER_CHANGES: Duration = Duration::from_secs(3);
 const CONFIRM_DELAY: Duration = Duration::from_secs(10);
 /// How often an idle store confirms its levels. Other stores are shown the age of the last confirmation.
 const CONFIRM_INTERVAL: Duration = Duration::from_mins(15);
-/// The shortest time between two fetches of the list of stores that nobody has asked for.
-const STORES_INTERVAL: Duration = Duration::from_secs(600);
+/// The time between two fetches of the list of stores that nobody has asked for. It grows with the chain, all of whose
+/// stores fetch the list when one joins.
+const STORES_INTERVAL_PER_STORE: Duration = Duration::from_secs(5);
+const STORES_INTERVAL_MAX: Duration = Duration::from_secs(600);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const TRANSFER_PAGE_ROWS: usize = 1000;
 
@@ -316,7 +318,12 @@ pub async fn run(register: RegisterHandle, link: Arc<dyn HqLink>, uploader: Uplo
                 .is_some()
         {
             are_stores_stale = false;
-            stores_due = now + STORES_INTERVAL;
+
+            let known = read(&core, |store| store.other_stores());
+            let interval = known.map_or(STORES_INTERVAL_MAX, |all| {
+                STORES_INTERVAL_PER_STORE * all.len() as u32
+            });
+            stores_due = now + interval.min(STORES_INTERVAL_MAX);
         }
 
         // Head office can act on the valid closes only once it has their entries.
