@@ -68,7 +68,7 @@ impl StoreView<'_> {
         products
     }
 
-    /// Returns the settings without the category defaults that head office has published, and has applied already.
+    /// Returns the settings without the category defaults that head office has applied to the items already.
     fn own_category_defaults(&self) -> Result<Settings> {
         let mut own = Settings::clone(&self.settings());
         let record = Record::Settings(own.clone());
@@ -81,10 +81,14 @@ impl StoreView<'_> {
         Ok(own)
     }
 
+    /// Returns whether a value is the store's own, or was published to fewer stores than this view's layer reaches.
     fn is_own_value(&self, record: &Record, field: &str) -> Result<bool> {
         let rule = self.settings().rule_for(record, field);
         let writer = self.record_history(record)?.writer(field, rule);
 
-        Ok(!matches!(writer, Some(Writer::Published(..))))
+        Ok(match writer {
+            Some(Writer::Published(slot, _)) => self.layer.is_some_and(|it| slot.layer > it),
+            _ => true,
+        })
     }
 }

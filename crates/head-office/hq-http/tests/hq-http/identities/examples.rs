@@ -1723,36 +1723,48 @@ async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
 
 #[tokio::test]
 async fn a_new_variant_of_the_chain_gets_the_terms_that_its_product_has_in_a_store() {
-    with_chain(0, async |run| {
-        let code = BARCODES[0];
-        run.shops[0].import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
-        let row = format!("7,Thing 0,2.00,{code},21,0.10,liquor");
-        run.shops[0].import(&format!("{HEADER},age_min,deposit,tax\n{row}"), run.now_ms);
-        run.start_with("8,Thing 6,1.00,").await;
-        run.publish(format!("{HEADER}\n5002,Thing 0,2.00,{code}"))
-            .await;
-        run.sync_all().await;
+    for is_published in [false, true] {
+        with_chain(0, async |run| {
+            let code = BARCODES[0];
+            run.shops[0].import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
+            if !is_published {
+                let row = format!("7,Thing 0,2.00,{code},21,0.10,liquor");
+                run.shops[0].import(&format!("{HEADER},age_min,deposit,tax\n{row}"), run.now_ms);
+            }
+            run.start_with("8,Thing 6,1.00,").await;
+            run.publish(format!("{HEADER}\n5002,Thing 0,2.00,{code}"))
+                .await;
+            run.sync_all().await;
 
-        let product = admin::ProductFields {
-            item: Some("5002".into()),
-            shared: admin::ItemFields::default(),
-            options: vec![(
-                "Flavor".to_owned(),
-                ["Cherry", "Grape"].map(String::from).into(),
-            )],
-        };
-        run.submit_form(AdminCommand::SaveProduct(product.into()))
-            .await;
-        run.sync_all().await;
+            if is_published {
+                let terms = rows("item_id,age_min,deposit,tax\n5002,21,0.10,liquor");
+                let mut request = PublishRequest::of_files("Ada", terms);
+                request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+                run.submit(request).await;
+                run.sync_all().await;
+            }
 
-        for flavor in ["Cherry", "Grape"] {
-            let terms = [0, 1].map(|shop| terms_in(&run.shops[shop], flavor));
-            let expected = [("Liquor", Some(21), true), ("Sales tax", None, false)];
-            assert_eq!(
-                terms,
-                expected.map(|(tax, age, deposit)| (tax.to_owned(), age, deposit))
-            );
-        }
-    })
-    .await;
+            let product = admin::ProductFields {
+                item: Some("5002".into()),
+                shared: admin::ItemFields::default(),
+                options: vec![(
+                    "Flavor".to_owned(),
+                    ["Cherry", "Grape"].map(String::from).into(),
+                )],
+            };
+            run.submit_form(AdminCommand::SaveProduct(product.into()))
+                .await;
+            run.sync_all().await;
+
+            for flavor in ["Cherry", "Grape"] {
+                let terms = [0, 1].map(|shop| terms_in(&run.shops[shop], flavor));
+                let expected = [("Liquor", Some(21), true), ("Sales tax", None, false)];
+                assert_eq!(
+                    terms,
+                    expected.map(|(tax, age, deposit)| (tax.to_owned(), age, deposit))
+                );
+            }
+        })
+        .await;
+    }
 }
