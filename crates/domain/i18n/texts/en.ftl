@@ -1188,6 +1188,7 @@ admin-drops-scheduled = Merged items with a scheduled change that will no longer
 admin-reuses-number = Numbers that a store already uses for something else: { $count }. For example, { $number } is { $ours } there, and would become { $theirs }. Choose another number unless the two are the same.
 admin-takes-code = Labels that would sell another item: { $count }. For example, { $code } sells { $ours }, and would sell { $theirs }.
 admin-shares-number = The number { $number } keeps meaning the chain's { $theirs }. In files, write { $number }~{ $tag } for { $ours }.
+admin-misses-store-defaults = { $name } moves to a category for which { $store } has its own tax or minimum age, and does not get them. Choose that store afterward, and set them for the item.
 admin-withdraws-items = Items that go off sale: { $count }, such as { $name }. Stores keep their stock, but cannot sell it, or any kit that contains it. A store that had an item before the chain did goes on selling it on its own terms.
 admin-doubles-item = Items that the chain already sells under another number: { $count }. For example, { $name } is { $number }. The two would stay separate: a shared barcode moves to this one, but the stock, tax, age check and promotions do not. Change the existing item instead.
 admin-number-taken = Items without a barcode whose number a store uses for other goods: { $count }. For example, where { $number } sells { $ours } now, it will go on doing so, and { $theirs } must be found by name. Choose other numbers to avoid that.

@@ -51,6 +51,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_unreached_taxes(change, state)?,
         review_missing_general_tax(change, state)?,
         review_last_manager(change, state)?,
+        review_moves(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_taken_numbers(&items, state)?,
@@ -208,6 +209,54 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
         count,
     };
     Ok((count > 0).then(|| question.note()))
+}
+
+/// Asks about items that move to a category for which a store has defaults of its own. Only new items get those.
+fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let is_moved = |new: &Item| {
+        state
+            .item(&new.id)
+            .is_some_and(|old| old.category() != new.category())
+    };
+    let moved = Vec::from_iter(change.records.iter().filter_map(|record| match record {
+        Record::Item(item) if is_moved(item) => Some(item),
+        _ => None,
+    }));
+    if moved.is_empty() {
+        return Ok(None);
+    }
+
+    for store in &state.stores {
+        let own = state.of_store(store.store)?;
+        let misses_defaults = |item: &&&Item| {
+            let [defaults, chains] =
+                [&own, state].map(|it| it.settings.defaults_of(&item.category()));
+            if defaults == chains {
+                return false;
+            }
+
+            let versions = [Some(Item::clone(item)), own.item(&item.id)];
+            let has_age = |years| {
+                versions
+                    .iter()
+                    .flatten()
+                    .any(|it| it.age_min.unwrap_or(0) >= years)
+            };
+            let has_tax = |tax| versions.iter().flatten().any(|it| it.tax == tax);
+            !(defaults.age_min.is_none_or(has_age) && defaults.tax.is_none_or(has_tax))
+        };
+
+        let first = moved.iter().find(misses_defaults);
+        own.check()?;
+        if let Some(item) = first {
+            let question = i18n::admin::MissesStoreDefaults {
+                name: &item.description,
+                store: &store.name,
+            };
+            return Ok(Some(question.note()));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns each tax that a change gives to an item or to a category's new items, with the name of the first of those.

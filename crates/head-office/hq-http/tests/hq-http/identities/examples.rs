@@ -1716,6 +1716,14 @@ async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
                 terms,
                 expected.map(|(tax, age)| (tax.to_owned(), age, false))
             );
+
+            run.publish(format!("{HEADER}\n10,Thing 7,9.00,")).await;
+            run.publish("item_id,department\n10,Wine".to_owned()).await;
+            assert!(
+                run.questions.contains("Thing 7 moves to a category"),
+                "{}",
+                run.questions
+            );
         })
         .await;
     }
