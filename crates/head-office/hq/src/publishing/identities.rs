@@ -361,7 +361,7 @@ fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Opt
     }))
 }
 
-/// Asks about each tax that an item or a category gets and that head office has never published, unless all stores mean the same by it.
+/// Asks about each tax that an item or a category gets, unless all stores mean the same by it.
 fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let written = BTreeSet::from_iter(change.records.iter().map(Record::key));
     let mut notes = Vec::new();
@@ -372,8 +372,13 @@ fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Not
             continue;
         }
 
-        let Some(taxes) = state.own_taxes_named(tax)? else {
-            continue;
+        let taxes = match state.own_taxes_named(tax)? {
+            Some(own) => own,
+            None => state
+                .versions_of_published_tax(tax)?
+                .into_iter()
+                .map(Some)
+                .collect(),
         };
         let known = taxes.iter().flatten();
         let missing = taxes.iter().filter(|it| it.is_none()).count();

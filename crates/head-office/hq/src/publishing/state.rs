@@ -519,6 +519,20 @@ impl<'a> ScopeState<'a> {
         Ok(latest_first.find_map(|it| it.record.apply(None)))
     }
 
+    /// Returns a tax as head office has published it, and as each store that has written it too has it now.
+    pub fn versions_of_published_tax(&self, id: &TaxId) -> Result<Vec<TaxCategory>> {
+        let mut versions = Vec::new();
+        if let Some(Record::Tax(sent)) = self.sent_tax(id)? {
+            versions.push(sent);
+        }
+
+        let key = (RecordSection::Taxes, indexable(&id.0));
+        for (store, _) in self.writers_of(&[&key])? {
+            versions.extend(self.tax_in(store, id));
+        }
+        Ok(versions)
+    }
+
     /// Returns each store's own tax with this id or name, or `None` if head office has published the id to any scope.
     pub fn own_taxes_named(&self, id: &TaxId) -> Result<Option<Vec<Option<TaxCategory>>>> {
         let section = RecordSection::Taxes;

@@ -297,8 +297,8 @@ impl JoinReview {
         for (own, chains) in &self.taxes {
             notes.push(
                 enroll::TaxKept {
-                    ours: own.rate.to_string(),
-                    theirs: chains.rate.to_string(),
+                    ours: format!("{} ({})", own.rate, own.name),
+                    theirs: format!("{} ({})", chains.rate, chains.name),
                 }
                 .note(),
             );

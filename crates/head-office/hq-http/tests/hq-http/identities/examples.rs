@@ -1776,3 +1776,19 @@ async fn a_new_variant_of_the_chain_gets_the_terms_that_its_product_has_in_a_sto
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_asks_about_a_published_tax_that_a_store_keeps_for_other_goods() {
+    with_chain(0, async |run| {
+        run.publish("tax_id,name,rate\nfood,Groceries,2".to_owned())
+            .await;
+        run.shops[0].import("tax_id,name,rate\nfood,Meals,9", run.now_ms);
+        run.start_with("7,Thing 5,1.00,").await;
+
+        run.publish(format!("{HEADER},tax\n9,Thing 6,3.00,,food"))
+            .await;
+
+        assert!(run.questions.contains("Meals (9%)"), "{}", run.questions);
+    })
+    .await;
+}
