@@ -1190,6 +1190,7 @@ admin-takes-code = Labels that would sell another item: { $count }. For example,
 admin-shares-number = The number { $number } keeps meaning the chain's { $theirs }. In files, write { $number }~{ $tag } for { $ours }.
 admin-misses-store-defaults = { $name } moves to a category for which { $store } has its own tax or minimum age, and does not get them. Choose that store afterward, and set them for the item.
 admin-withdraws-items = Items that go off sale: { $count }, such as { $name }. Stores keep their stock, but cannot sell it, or any kit that contains it. A store that had an item before the chain did goes on selling it on its own terms.
+admin-withdraws-age = Items whose minimum age is lowered or removed: { $count }, such as { $name }.
 admin-doubles-item = Items that the chain already sells under another number: { $count }. For example, { $name } is { $number }. The two would stay separate: a shared barcode moves to this one, but the stock, tax, age check and promotions do not. Change the existing item instead.
 admin-number-taken = Items without a barcode whose number a store uses for other goods: { $count }. For example, where { $number } sells { $ours } now, it will go on doing so, and { $theirs } must be found by name. Choose other numbers to avoid that.
 admin-stays-merged = A store's { $ours } was merged into { $theirs } because of the old barcode, and still sells as that. If they are different goods, restore { $ours } among that store's archived items, give it its barcode again, and count both.

@@ -16,7 +16,7 @@ use crate::report::Report;
 pub struct HqWithdrawArgs {
     /// The publication's number, as shown by `lanemesh hq publications`.
     number: u64,
-    /// Go ahead even if items go off sale, or a store's only manager stays.
+    /// Go ahead even if items go off sale, a minimum age falls, or a store's only manager stays.
     #[arg(long)]
     yes: bool,
     #[command(flatten)]

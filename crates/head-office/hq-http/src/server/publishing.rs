@@ -257,7 +257,8 @@ async fn publish(caller: Caller, body: Bytes) -> JsonResult<PublishResponse> {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct WithdrawalQuery {
-    /// Whether to go ahead even if items go off sale, or a store's only manager stays. Otherwise that causes status 409.
+    /// Whether to go ahead even if items go off sale, a minimum age falls, or a store's only manager stays.
+    /// Otherwise that causes status 409.
     confirm: Option<bool>,
 }
 

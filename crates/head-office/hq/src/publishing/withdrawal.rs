@@ -215,7 +215,7 @@ fn records_in(state: &ScopeState<'_>, writes: &[ScopedWrite]) -> Result<Vec<Reco
     state.check().map(|()| records)
 }
 
-/// Asks about the items that a withdrawal takes off sale, and the managers whom it cannot remove. `before` has the
+/// Asks about the items that a withdrawal takes off sale or opens to younger buyers, and the managers whom it cannot remove. `before` has the
 /// records from before the withdrawal, and `state` those after it.
 fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
     if before.len() > LOOKUPS_MAX {
@@ -223,6 +223,7 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
     }
 
     let mut ended = Vec::new();
+    let mut unchecked = Vec::new();
     let mut managers = Vec::new();
     for record in before {
         match record {
@@ -230,6 +231,13 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
                 if !old.archived && state.item(&old.id).is_none_or(|it| it.archived) =>
             {
                 ended.push(&old.description);
+            }
+            Record::Item(old)
+                if state
+                    .item(&old.id)
+                    .is_some_and(|it| it.age_min < old.age_min) =>
+            {
+                unchecked.push(&old.description);
             }
             Record::Employee(old) if old.is_active_manager() => managers.push(&old.name),
             _ => {}
@@ -252,6 +260,10 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
         let count = ended.len();
         questions.push(Question(i18n::admin::WithdrawsItems { count, name }.note()));
     }
+    if let Some(name) = unchecked.first() {
+        let count = unchecked.len();
+        questions.push(Question(i18n::admin::WithdrawsAge { count, name }.note()));
+    }
     if !unmanaged.is_empty() {
         let question = i18n::admin::LastManager {
             count: unmanaged.len(),
@@ -266,7 +278,7 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
 impl HeadOffice {
     /// Withdraws a publication. Each field that it set returns to the value that it would have without it.
     ///
-    /// Unless `is_confirmed`, fails with [`HqError::Question`] if that takes items off sale or cannot remove a manager.
+    /// Unless `is_confirmed`, fails with [`HqError::Question`] if that takes items off sale, lowers an age or cannot remove a manager.
     pub async fn withdraw(
         &self,
         number: u64,
