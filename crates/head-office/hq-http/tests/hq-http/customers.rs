@@ -400,3 +400,18 @@ async fn the_name_in_a_row_decides_among_customers_with_its_number() {
     people.sort();
     assert_eq!(people, [["Ada", "555-0100"], ["Bea", "555-0199"]]);
 }
+
+#[tokio::test]
+async fn a_row_that_fits_the_customers_of_several_stores_changes_none() {
+    let office = TestHq::open().await;
+    for id in [1, 2] {
+        let shop = Shop::enroll(&office, id).await;
+        let own: catalog::CustomerId = shop.0.tag().id("1");
+        shop.add(&own.0, "Bea").await;
+    }
+
+    let rows = json!([{ "customer_id": "1", "name": "Bea", "phone": "555-0199" }]);
+    let response: Value = office.operator().put("/v1/customers", &rows).await.unwrap();
+
+    assert_eq!(response["rows"][0]["outcome"], "rejected");
+}

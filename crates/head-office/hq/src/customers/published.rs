@@ -67,24 +67,28 @@ impl CustomerRow {
 }
 
 /// Returns the customer whom a row means. The name decides among people with the same number, so that the chain's list
-/// overwrites nobody who merely has that number too.
-fn identify(tx: &Tx<'_>, row: &CustomerRow) -> Result<CustomerId> {
+/// overwrites nobody who merely has that number too. Returns several if the name does not decide.
+fn identify(tx: &Tx<'_>, row: &CustomerRow) -> Result<Vec<CustomerId>> {
     let Some(name) = row.fields.get(&CustomerField::Name) else {
-        return editing::with_number(tx, &row.id);
+        return Ok(vec![editing::with_number(tx, &row.id)?]);
     };
     let has_name = |id: &CustomerId| -> Result<bool> {
         let known = load(tx, id)?.and_then(|it| it.record.customer());
         Ok(known.is_some_and(|it| fold_text(&it.name) == fold_text(name)))
     };
 
+    let mut named = Vec::new();
     if row.id.is_valid() && !row.id.is_from_a_store() && !has_name(&row.id)? {
         for id in editing::in_stores(tx, &row.id)? {
             if has_name(&id)? {
-                return Ok(id);
+                named.push(id);
             }
         }
     }
-    Ok(row.id.clone())
+    if named.is_empty() {
+        named.push(row.id.clone());
+    }
+    Ok(named)
 }
 
 /// The customers that were taken out of a request.
@@ -167,7 +171,19 @@ impl PublishedCustomers {
                     .by_ref()
                     .take(row.place.map_or(usize::MAX, |place| place - rows.len())),
             );
-            let id = identify(tx, row)?;
+            let id = match <[_; 1]>::try_from(identify(tx, row)?) {
+                Ok([id]) => id,
+                Err(several) => {
+                    let ids =
+                        Vec::from_iter(several.iter().map(CustomerId::exact_code)).join(" or ");
+                    preview.skipped.add(&format!(
+                        "Customer {} was skipped, because several stores have one with that number and name: write {ids}.",
+                        row.id.0
+                    ));
+                    rows.push(RowOutcome::Rejected);
+                    continue;
+                }
+            };
             let old = load(tx, &id)?;
             let digest = crate::store_records::digest(&row.fields);
             // A program that sends the same row every night must not undo the stores' edits.
