@@ -167,6 +167,28 @@ fn ambiguity(row: &RowPatch, scope: &PublishScope, records: &dyn Reference) -> O
     ))
 }
 
+/// Explains why a row is left out, if its number means only items of single stores.
+fn only_in_stores(row: &RowPatch, staged: &Staged<'_, '_>) -> Result<Option<String>> {
+    let records: &dyn Reference = staged;
+    let number = row.get("item_id");
+    if staged.state.stores.len() < 2
+        || row.is_complete()
+        || records.item(&records.item_id(number)).is_some()
+    {
+        return Ok(None);
+    }
+
+    let numbered = staged
+        .state
+        .numbered_in_stores(RecordSection::Items, [number].into_iter())?;
+    Ok((!numbered.is_empty()).then(|| {
+        format!(
+            "line {}: {number} is a store's own number: choose that store, or give the item's full id",
+            row.row
+        )
+    }))
+}
+
 /// Returns the order in which parts are read. Later kinds may refer to earlier ones.
 fn order(part: &FilePart) -> Option<RecordSection> {
     match part {
@@ -279,7 +301,10 @@ impl FileWrites {
                         Err(reason)
                     }
                     FilePart::Row(row) => {
-                        read.add_row(row, &mut merger, &mut staged, &in_stores)?
+                        match read.add_row(row, &mut merger, &mut staged, &in_stores)? {
+                            Err(reason) => Err(only_in_stores(row, &staged)?.unwrap_or(reason)),
+                            key => key,
+                        }
                     }
                     FilePart::Settings(file) => {
                         let (write, _) = catalog::merge_settings(&staged.settings, file)

@@ -1793,3 +1793,16 @@ async fn head_office_asks_about_a_published_tax_that_a_store_keeps_for_other_goo
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_price_list_for_the_chain_says_that_an_item_is_a_single_stores() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+
+        let request = PublishRequest::of_files("Ada", rows("item_id,price\n7,1.10"));
+        let outcome = run.hq.publish(request, run.now_ms).await.unwrap();
+
+        assert!(outcome.preview.skipped.examples[0].contains("choose that store"));
+    })
+    .await;
+}
