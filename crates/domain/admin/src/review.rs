@@ -98,6 +98,12 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             Record::Promotion(new) if state.is_from_head_office(record) => {
                 notes.extend(review_chain_promotion(new, state))
             }
+            Record::Employee(new) if state.is_from_head_office(record) => {
+                let is_restricted = state.employee(&new.id).is_some_and(|old| new.revokes(&old));
+                notes.extend(
+                    is_restricted.then(|| admin::AccessOnlyHere { name: &new.name }.note()),
+                );
+            }
             Record::Settings(settings) => notes.extend(review_settings(settings, state)),
             _ => {}
         }

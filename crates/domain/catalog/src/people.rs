@@ -106,6 +106,12 @@ impl Employee {
     /// The allowed lengths of a PIN, in digits.
     const PIN_DIGITS: std::ops::RangeInclusive<usize> = 4..=8;
 
+    /// Returns whether this version ends any access that an earlier one gave: its PIN, its role or all of it.
+    pub fn revokes(&self, old: &Employee) -> bool {
+        let could_sign_in = !old.left && old.pin_hash != Employee::NO_PIN;
+        could_sign_in && (self.left || self.role < old.role || self.pin_hash != old.pin_hash)
+    }
+
     /// Returns whether this is a manager who still works at the store.
     pub fn is_active_manager(&self) -> bool {
         self.role == Role::Manager && !self.left

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, ItemPhoto,
+    BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, ItemPhoto, Layer,
     PromotionRecord, Recall, Record, RecordId, RecordKey, RecordKind, RecordSection, Reference,
     Role, Settings, TaxCategory,
 };
@@ -377,6 +377,16 @@ impl Rules<'_> {
                 && (is_first_publication || published.slot.origin == published.number)
             {
                 conflicts.extend(store.find_conflict(old, &new, &history, change, contests)?);
+            }
+
+            // Employees also change their own PINs, which nobody is asked about.
+            if let (Some(Record::Employee(old)), Record::Employee(new)) = (&old, &new)
+                && source == ChangeSource::Store
+                && new.pin_hash != old.pin_hash
+                && new.revokes(old)
+                && matches!(history.published_writer("pin_hash"), Some(Writer::Published(slot, _)) if slot.layer != Layer::Store)
+            {
+                notices.push(exception::PinOnlyHere { name: &new.name }.note());
             }
 
             if let (None, Record::Tax(tax)) = (&old, &new) {

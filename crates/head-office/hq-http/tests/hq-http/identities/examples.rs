@@ -1806,3 +1806,28 @@ async fn a_price_list_for_the_chain_says_that_an_item_is_a_single_stores() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_store_hears_that_a_replaced_pin_still_works_in_the_others() {
+    for is_told in [true, false] {
+        with_chain(0, async |run| {
+            run.start_with("7,Thing 5,1.00,").await;
+            let header = "employee_id,name,role,pin";
+            if is_told {
+                run.publish(format!("{header}\n9,Ada,cashier,5820")).await;
+            }
+            run.sync_all().await;
+
+            for pin in ["7391", "2749"] {
+                run.now_ms += 1000;
+                run.shops[0].import(&format!("{header}\n9,Ada,cashier,{pin}"), run.now_ms);
+            }
+
+            assert_eq!(
+                run.shops[0].exceptions().contains("in this store only"),
+                is_told
+            );
+        })
+        .await;
+    }
+}
