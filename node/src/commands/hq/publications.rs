@@ -93,7 +93,7 @@ pub fn withdraw(args: &HqWithdrawArgs) -> Result<Report> {
     let mut text = format!("Withdrawn. Publication {number} restores the previous values.");
     for later in &repeated_by {
         text += &format!(
-            "\nIts items stay on sale where publication {later} repeats them. To end that, withdraw it too."
+            "\nPublication {later} repeats some of its items or values, so those stay. Withdraw it too, or publish the values that you want."
         );
     }
     Ok(Report::ok(

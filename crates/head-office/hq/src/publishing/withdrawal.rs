@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use admin::{Actor, AdminState, Permit, Question};
 use catalog::{
-    Employee, ItemId, ItemValue, LayerWrite, Record, RecordId, RecordSection, RecordWrite,
-    Reference,
+    Employee, ItemId, ItemValue, LayerWrite, Record, RecordField, RecordId, RecordSection,
+    RecordWrite, Reference,
 };
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -26,8 +26,7 @@ use crate::{HeadOffice, HqError, Result, bail};
 pub struct WithdrawalOutcome {
     /// The publication that restores the previous values.
     pub number: u64,
-    /// The later publications that repeat items which this one created. Those items stay on sale until these are
-    /// withdrawn too.
+    /// The later publications that repeat some of this one's items or values, which therefore stay in effect.
     pub repeated_by: BTreeSet<u64>,
 }
 
@@ -130,19 +129,27 @@ fn protects_a_stores_item(edit: &ScopedWrite) -> bool {
     is_for_its_store || (item.is_from_a_store() && restricts_sale && !edit.creates())
 }
 
-/// Returns the later publications that keep items on sale which `void` has created.
+/// Returns the later publications that keep an item on sale which `void` has created, or repeat a value that it has set.
 fn repeating_publications(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<BTreeSet<u64>> {
-    let created = Vec::from_iter(void.iter().filter(|it| is_creation(it)));
-    let standing = slots::standing(tx, created.iter().map(|it| &it.key))?;
+    let standing = slots::standing(tx, void.iter().map(|it| &it.key))?;
 
     let mut numbers = BTreeSet::new();
-    for first in created {
-        let repeats = standing
-            .get(&first.key)
-            .into_iter()
-            .flatten()
-            .filter(|it| is_creation(it) && it.write.origin > first.write.origin);
-        numbers.extend(repeats.map(|it| it.write.origin));
+    for first in void.iter().filter(|it| it.is_set()) {
+        let repeats = |later: &&ScopedWrite| {
+            if is_creation(first) {
+                return is_creation(later);
+            }
+
+            let reaches = later.scope == first.scope || later.write.layer != first.write.layer;
+            let agrees = |field: &RecordField| {
+                later.record.states(field) && later.record.agrees(&first.record, field)
+            };
+            reaches && later.is_set() && first.record.fields().iter().any(agrees)
+        };
+
+        let others = standing.get(&first.key).into_iter().flatten();
+        let later = others.filter(|it| it.write.origin > first.write.origin);
+        numbers.extend(later.filter(repeats).map(|it| it.write.origin));
     }
     Ok(numbers)
 }

@@ -1831,3 +1831,21 @@ async fn a_store_hears_that_a_replaced_pin_still_works_in_the_others() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_withdrawal_names_the_adoption_that_keeps_its_price() {
+    with_chain(0, async |run| {
+        let item = run.start_with("7,Thing 5,10.00,").await;
+        let mut markdown = PublishRequest::of_files("Ada", rows("item_id,price\n7,8.00"));
+        markdown.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        let number = run.submit(markdown).await.unwrap().number.unwrap();
+        run.sync_all().await;
+        run.adopt(0, item).await;
+
+        let actor = admin::Actor::unrestricted("Ada");
+        let outcome = run.hq.withdraw(number, &actor, true, run.now_ms).await;
+
+        assert_eq!(Vec::from_iter(outcome.unwrap().repeated_by), run.creations);
+    })
+    .await;
+}
