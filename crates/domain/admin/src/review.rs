@@ -3,6 +3,7 @@
 //! `effect` asks about its size. This module adds the mistakes that have no size, such as a name that matches nothing.
 
 mod effect;
+pub(crate) mod regrouping;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -299,6 +299,19 @@ fn check_against_catalog(
     }
 }
 
+impl Promotion {
+    /// Returns whether any part of the promotion selects one of two items, and not the other.
+    pub fn tells_apart(&self, one: &CheckItem, other: &CheckItem) -> bool {
+        let benefits = self.benefits.iter();
+        let needs = benefits.clone().flat_map(|it| &it.needs).chain(&self.needs);
+
+        benefits
+            .flat_map(|it| selectors(&it.kind))
+            .chain(needs.map(|it| &it.selector))
+            .any(|it| matches_item(it, one) != matches_item(it, other))
+    }
+}
+
 fn selectors(kind: &BenefitKind) -> Vec<&Selector> {
     match kind {
         BenefitKind::Set { parts, .. } => parts.iter().map(|part| &part.selector).collect(),

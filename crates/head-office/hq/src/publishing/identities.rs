@@ -211,7 +211,8 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
     Ok((count > 0).then(|| question.note()))
 }
 
-/// Asks about items that move to a category for which a store has defaults of its own. Only new items get those.
+/// Asks about items that move out of a store's rules, or to a category for which it has defaults of its own. Only new
+/// items get those.
 fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
     let is_moved = |new: &Item| {
         state
@@ -247,7 +248,16 @@ fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>>
         };
 
         let first = moved.iter().find(misses_defaults);
+        let pairs = moved.iter().filter_map(|new| {
+            let old = own.item(&new.id)?;
+            Some((old.clone(), admin::regrouped(&old, new)))
+        });
+        let mut escapes = admin::review_regrouping(&pairs.collect_vec(), &own.settings, "");
         own.check()?;
+
+        if state.stores.len() > 1 && !escapes.is_empty() {
+            return Ok(Some(escapes.swap_remove(0)));
+        }
         if let Some(item) = first {
             let question = i18n::admin::MissesStoreDefaults {
                 name: &item.description,
@@ -519,6 +529,7 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         merged.iter().any(|(own, _)| tag.owns(&own.id))
     };
     let mut scheduled = BTreeSet::new();
+    let mut regrouping = Vec::new();
     for store in state
         .stores
         .iter()
@@ -526,12 +537,23 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         .filter(has_merged_item)
     {
         scheduled.append(&mut state.scheduled_items(store)?);
+
+        let of_store = merged.iter().filter(|(own, _)| store.tag().owns(&own.id));
+        let pairs = of_store.map(|(own, chains)| (own.clone(), admin::regrouped(own, chains)));
+        let own = state.of_store(store)?;
+        regrouping.extend(admin::review_regrouping(
+            &pairs.collect_vec(),
+            &own.settings,
+            &own.promotions(),
+        ));
+        own.check()?;
     }
 
     Ok(summary
         .into_iter()
         .chain(doubled)
         .chain(lacking)
+        .chain(regrouping.into_iter().dedup())
         .chain(admin::merge_effects(&merged, &scheduled, &tax_of))
         .collect())
 }

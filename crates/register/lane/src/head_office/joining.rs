@@ -153,6 +153,13 @@ impl JoinReview {
                 .or_else(|| kept_tax(id))
                 .or_else(|| published_tax(id))
         });
+
+        let pairs = review.duplicates.iter();
+        let pairs = pairs.map(|(own, chains)| (own.clone(), admin::regrouped(own, chains)));
+        let promotions = store.promotions_at(store.version())?.unwrap_or_default();
+        let regrouping =
+            admin::review_regrouping(&pairs.collect_vec(), &store.settings(), &promotions);
+        review.merge_effects.extend(regrouping);
         Ok(review)
     }
 

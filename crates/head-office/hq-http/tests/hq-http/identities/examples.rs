@@ -1849,3 +1849,44 @@ async fn a_withdrawal_names_the_adoption_that_keeps_its_price() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_merge_names_the_rules_of_a_store_that_its_item_leaves() {
+    for joins_first in [true, false] {
+        with_chain(0, async |run| {
+            let code = BARCODES[0];
+            let shop = &mut run.shops[0];
+            shop.import(&format!("{HEADER},department,age_min\n7,Thing 0,9.00,{code},Alcohol,21"), run.now_ms);
+
+            let ban = serde_json::json!({ "goods": { "departments": ["alcohol"] } });
+            let mut settings = catalog::Settings::clone(&shop.view().settings());
+            settings.not_sold.push(serde_json::from_value(ban).unwrap());
+            let offer = "[[promotion]]\nid = '1'\nname = 'Cheers'\npercent_off = 10\ndepartments = ['alcohol']";
+            let mut rules = Record::promotions(offer).unwrap();
+            rules.push(Record::Settings(settings));
+            shop.edit(Edit::new("owner", rules), run.now_ms);
+
+            if joins_first {
+                run.start_with("8,Thing 6,1.00,").await;
+            }
+            run.publish(format!("{HEADER},department\n50,Thing 0,9.00,{code},Wine")).await;
+
+            let told = if joins_first {
+                run.questions.clone()
+            } else {
+                let shop = &run.shops[0];
+                let profile = store_profile(shop.id(), &[SIGNING_LANE]);
+                run.hq.enroll_directly("Shop", "", profile, run.now_ms).await.unwrap();
+
+                let (_, first) = shop.next_publication(&run.hq, run.now_ms).await.unwrap();
+                let review = lane::JoinReview::new(&first, &shop.view(), run.now_ms).unwrap();
+                review.differences().iter().map(ToString::to_string).collect()
+            };
+
+            for words in ["sales ban no longer covers", "“Cheers” stops"] {
+                assert!(told.contains(words), "{told}");
+            }
+        })
+        .await;
+    }
+}
