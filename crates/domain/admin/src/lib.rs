@@ -32,7 +32,9 @@ pub use items::{
 };
 pub use products::ProductFields;
 pub use review::regrouping::{regrouped, review_regrouping};
-pub use review::{describe_sale_terms, keep_unstated_terms, merge_effects, review_stock};
+pub use review::{
+    describe_sale_terms, keep_unstated_terms, merge_effects, review_stock, terms_only_in_store,
+};
 pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;
 pub use settings::{SettingsError, settings_error};

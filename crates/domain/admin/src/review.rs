@@ -379,6 +379,21 @@ pub fn keep_unstated_terms(own: &Item, chains: &mut Item, states_tax: bool) {
     }
 }
 
+/// Points out the merges in which only the store's item has a minimum age or a deposit.
+pub fn terms_only_in_store(pairs: &[(Item, Item)]) -> Option<Note> {
+    let mut lacking = pairs.iter().filter(|(own, chains)| {
+        (own.age_min.is_some() && chains.age_min.is_none())
+            || (own.deposit.is_some() && chains.deposit.is_none())
+    });
+
+    let (own, _) = lacking.next()?;
+    let question = admin::TermsOnlyInStore {
+        count: 1 + lacking.count(),
+        name: &own.description,
+    };
+    Some(question.note())
+}
+
 /// Lists an item's tax, minimum age and deposit in a form that needs no translation, such as `Liquor 10%, 21+, +0.10`.
 pub fn describe_sale_terms(item: &Item, tax: Option<TaxCategory>) -> String {
     let tax = tax.map_or_else(

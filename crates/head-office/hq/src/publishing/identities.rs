@@ -472,19 +472,6 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         .note()
     });
 
-    let lacks_terms = |(own, chains): &&(Item, Item)| {
-        (own.age_min.is_some() && chains.age_min.is_none())
-            || (own.deposit.is_some() && chains.deposit.is_none())
-    };
-    let mut lacking = merged.iter().filter(lacks_terms);
-    let lacking = lacking.next().map(|(own, _)| {
-        i18n::admin::TermsOnlyInStore {
-            count: 1 + lacking.count(),
-            name: &own.description,
-        }
-        .note()
-    });
-
     let taxed = BTreeSet::from_iter(
         change
             .writes
@@ -500,6 +487,8 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         let home = state.stores.iter().find(|it| it.store.tag().owns(item));
         home.and_then(|it| state.tax_in(it.store, id)).or(written)
     };
+
+    let lacking = admin::terms_only_in_store(&merged);
     for (own, chains) in &mut merged {
         let states_tax = taxed.contains(&(RecordSection::Items, chains.id.0.clone()));
         let is_own_tax = || {
