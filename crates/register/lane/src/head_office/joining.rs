@@ -118,6 +118,8 @@ impl JoinReview {
                 .filter(states_tax)
                 .map(|it| it.record.key().1),
         );
+
+        let lacking = admin::terms_only_in_store(&review.duplicates);
         for (own, chains) in &mut review.duplicates {
             admin::keep_unstated_terms(own, chains, taxed.contains(&chains.id.0));
         }
@@ -159,7 +161,9 @@ impl JoinReview {
         let promotions = store.promotions_at(store.version())?.unwrap_or_default();
         let regrouping =
             admin::review_regrouping(&pairs.collect_vec(), &store.settings(), &promotions);
-        review.merge_effects.extend(regrouping);
+        review
+            .merge_effects
+            .extend(lacking.into_iter().chain(regrouping));
         Ok(review)
     }
 

@@ -533,7 +533,7 @@ async fn an_empty_cell_does_not_end_a_term_that_only_the_store_has() {
         run.adopt(0, other_stores.clone()).await;
         assert!(
             run.questions
-                .contains("all other stores sell the item without"),
+                .contains("All other stores sell the item without"),
             "{}",
             run.questions
         );
@@ -1883,7 +1883,7 @@ async fn a_merge_names_the_rules_of_a_store_that_its_item_leaves() {
                 review.differences().iter().map(ToString::to_string).collect()
             };
 
-            for words in ["sales ban no longer covers", "“Cheers” stops"] {
+            for words in ["sales ban no longer covers", "“Cheers” stops", "other stores sell"] {
                 assert!(told.contains(words), "{told}");
             }
         })
