@@ -132,6 +132,7 @@ fn protects_a_stores_item(edit: &ScopedWrite) -> bool {
 /// Returns the later publications that keep an item on sale which `void` has created, or repeat a value that it has set.
 fn repeating_publications(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<BTreeSet<u64>> {
     let standing = slots::standing(tx, void.iter().map(|it| &it.key))?;
+    let lineages = Vec::from_iter(ScopeStore::all(tx)?.iter().map(ScopeStore::scopes));
 
     let mut numbers = BTreeSet::new();
     for first in void.iter().filter(|it| it.is_set()) {
@@ -140,11 +141,13 @@ fn repeating_publications(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<BTreeSet<
                 return is_creation(later);
             }
 
-            let reaches = later.scope == first.scope || later.write.layer != first.write.layer;
+            let has_both =
+                |all: &[PublishScope; 3]| all.contains(&first.scope) && all.contains(&later.scope);
+            let reaches = || later.scope == first.scope || lineages.iter().any(has_both);
             let agrees = |field: &RecordField| {
                 later.record.states(field) && later.record.agrees(&first.record, field)
             };
-            reaches && later.is_set() && first.record.fields().iter().any(agrees)
+            later.is_set() && first.record.fields().iter().any(agrees) && reaches()
         };
 
         let others = standing.get(&first.key).into_iter().flatten();
@@ -210,11 +213,11 @@ fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedW
 
 /// Returns the records that these writes are about, as a scope has them now.
 fn records_in(state: &ScopeState<'_>, writes: &[ScopedWrite]) -> Result<Vec<Record>> {
-    if writes.len() > LOOKUPS_MAX {
+    let keys = BTreeSet::from_iter(writes.iter().map(|it| &it.key));
+    if keys.len() > LOOKUPS_MAX {
         state.load_catalog();
     }
 
-    let keys = BTreeSet::from_iter(writes.iter().map(|it| &it.key));
     let records = Vec::from_iter(
         keys.into_iter()
             .filter_map(|(section, id)| state.find(*section, id)),
