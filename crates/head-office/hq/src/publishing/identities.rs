@@ -18,6 +18,8 @@ use crate::{Result, bail};
 
 /// The number of different meanings of one id that a question lists.
 const NAMES_MAX: usize = 5;
+/// The number of questions about the rules of single stores.
+const STORE_QUESTIONS_MAX: usize = 20;
 /// The fields that decide which goods an item is.
 const IDENTIFYING: [&str; 4] = [Record::CODES, "archived", "description", "sold_by"];
 
@@ -51,7 +53,6 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_unreached_taxes(change, state)?,
         review_missing_general_tax(change, state)?,
         review_last_manager(change, state)?,
-        review_moves(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_taken_numbers(&items, state)?,
@@ -60,6 +61,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     let merges = review_merges(&items, change, state)?;
     Ok(merges
         .into_iter()
+        .chain(review_moves(change, state)?)
         .chain(review_local_taxes(change, state)?)
         .chain(review_brought_taxes(change, state))
         .chain(notes.into_iter().flatten())
@@ -213,60 +215,65 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
 
 /// Asks about items that move out of a store's rules, or to a category for which it has defaults of its own. Only new
 /// items get those.
-fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
-    let is_moved = |new: &Item| {
-        state
-            .item(&new.id)
-            .is_some_and(|old| old.category() != new.category())
-    };
-    let moved = Vec::from_iter(change.records.iter().filter_map(|record| match record {
-        Record::Item(item) if is_moved(item) => Some(item),
+fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
+    let moved = change.records.iter().filter_map(|record| match record {
+        Record::Item(new) => {
+            let old = state.item(&new.id)?;
+            (old.category() != new.category()).then_some((old, new))
+        }
         _ => None,
-    }));
-    if moved.is_empty() {
-        return Ok(None);
+    });
+    let moved = moved.collect_vec();
+    if moved.is_empty() || state.stores.len() < 2 {
+        return Ok(Vec::new());
     }
 
+    let pairs = moved
+        .iter()
+        .map(|(old, new)| (old.clone(), admin::regrouped(old, new)));
+    let pairs = pairs.collect_vec();
+
+    let mut escapes = Vec::new();
+    let mut missed = Vec::new();
     for store in &state.stores {
         let own = state.of_store(store.store)?;
-        let misses_defaults = |item: &&&Item| {
+        escapes.extend(admin::review_regrouping(&pairs, &own.settings, ""));
+
+        let misses_defaults = |item: &&Item| {
             let [defaults, chains] =
                 [&own, state].map(|it| it.settings.defaults_of(&item.category()));
-            if defaults == chains {
-                return false;
-            }
-
-            let versions = [Some(Item::clone(item)), own.item(&item.id)];
-            let has_age = |years| {
-                versions
-                    .iter()
-                    .flatten()
-                    .any(|it| it.age_min.unwrap_or(0) >= years)
+            let has_defaults = |it: &Item| {
+                defaults.age_min.unwrap_or(0) <= it.age_min.unwrap_or(0)
+                    && defaults.tax.as_ref().is_none_or(|tax| *tax == it.tax)
             };
-            let has_tax = |tax| versions.iter().flatten().any(|it| it.tax == tax);
-            !(defaults.age_min.is_none_or(has_age) && defaults.tax.is_none_or(has_tax))
+            defaults != chains
+                && !has_defaults(item)
+                && !own.item(&item.id).is_some_and(|it| has_defaults(&it))
         };
-
-        let first = moved.iter().find(misses_defaults);
-        let pairs = moved.iter().filter_map(|new| {
-            let old = own.item(&new.id)?;
-            Some((old.clone(), admin::regrouped(&old, new)))
-        });
-        let mut escapes = admin::review_regrouping(&pairs.collect_vec(), &own.settings, "");
+        if let Some(item) = moved.iter().map(|(_, new)| *new).find(misses_defaults) {
+            missed.push((&item.description, &store.name));
+        }
         own.check()?;
-
-        if state.stores.len() > 1 && !escapes.is_empty() {
-            return Ok(Some(escapes.swap_remove(0)));
-        }
-        if let Some(item) = first {
-            let question = i18n::admin::MissesStoreDefaults {
-                name: &item.description,
-                store: &store.name,
-            };
-            return Ok(Some(question.note()));
-        }
     }
-    Ok(None)
+
+    let missed = missed.into_iter().into_group_map();
+    let missed = missed
+        .into_iter()
+        .sorted()
+        .take(NAMES_MAX)
+        .map(|(name, stores)| {
+            let store = stores.iter().join(", ");
+            i18n::admin::MissesStoreDefaults { name, store }.note()
+        });
+    Ok(distinct(escapes).chain(missed).collect())
+}
+
+/// Leaves out the questions that several stores raise in the same words, and those that nobody would read.
+fn distinct(notes: Vec<Note>) -> impl Iterator<Item = Note> {
+    notes
+        .into_iter()
+        .unique_by(Note::to_string)
+        .take(STORE_QUESTIONS_MAX)
 }
 
 /// Returns each tax that a change gives to an item or to a category's new items, with the name of the first of those.
@@ -542,7 +549,7 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         .into_iter()
         .chain(doubled)
         .chain(lacking)
-        .chain(regrouping.into_iter().dedup())
+        .chain(distinct(regrouping))
         .chain(admin::merge_effects(&merged, &scheduled, &tax_of))
         .collect())
 }
