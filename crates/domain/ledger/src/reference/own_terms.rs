@@ -3,8 +3,8 @@
 //! The law differs between stores, and head office knows only what it has published. A new item therefore starts with
 //! the store's own terms wherever the publication states none.
 
-use std::cell::LazyCell;
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{CategoryDefaults, Item, ProductId, Record, Reference, Settings, StatedTerms};
 use itertools::Itertools;
@@ -23,7 +23,12 @@ impl StoreView<'_> {
         new: impl IntoIterator<Item = (&'i mut Item, impl Fn(&str) -> bool)>,
     ) -> Result<()> {
         let own = self.own_category_defaults()?;
-        let products = LazyCell::new(|| self.items_by_product());
+        let new = Vec::from_iter(new);
+        let products = self.variants_of(
+            new.iter()
+                .filter_map(|(item, _)| item.product().cloned())
+                .collect(),
+        );
 
         for (item, is_stated) in new {
             let Some(variants) = item.product().and_then(|id| products.get(id)) else {
@@ -38,11 +43,22 @@ impl StoreView<'_> {
                 continue;
             };
 
+            // Where the variants differ, the strictest age check is the safe guess.
+            let variants = variants.iter().sorted_by_key(|it| Reverse(it.age_min));
+            let variants = variants.cloned().map(Record::Item).collect_vec();
+
             let mut record = Record::Item(item.clone());
             for field in TERMS.into_iter().filter(|field| !is_stated(field)) {
                 let is_shared = variants.iter().map(|it| it.field_value(field)).all_equal();
-                if is_shared && self.is_own_value(&variants[0], field)? {
-                    record.copy_field(&variants[0], field);
+                if !is_shared && field != "age_min" {
+                    continue;
+                }
+
+                for variant in &variants {
+                    if self.is_own_value(variant, field)? {
+                        record.copy_field(variant, field);
+                        break;
+                    }
                 }
             }
             if let Record::Item(completed) = record {
@@ -52,17 +68,18 @@ impl StoreView<'_> {
         self.check_read_errors()
     }
 
-    /// Returns the items on sale by product. An item without variants gives its id to the product that it becomes.
-    fn items_by_product(&self) -> BTreeMap<ProductId, Vec<Record>> {
+    /// Returns the items on sale of some products. An item without variants gives its id to the product that it becomes.
+    fn variants_of(&self, wanted: BTreeSet<ProductId>) -> BTreeMap<ProductId, Vec<Item>> {
         let mut products = BTreeMap::<_, Vec<_>>::new();
+        if wanted.is_empty() {
+            return products;
+        }
+
         self.each_item(&mut |item| {
-            if !item.archived {
-                let id = item.product().cloned();
-                let id = id.unwrap_or_else(|| ProductId(item.id.0.clone()));
-                products
-                    .entry(id)
-                    .or_default()
-                    .push(Record::Item(item.clone()));
+            let id = item.product().cloned();
+            let id = id.unwrap_or_else(|| ProductId(item.id.0.clone()));
+            if !item.archived && wanted.contains(&id) {
+                products.entry(id).or_default().push(item.clone());
             }
         });
         products
