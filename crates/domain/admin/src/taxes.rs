@@ -39,13 +39,13 @@ pub(crate) fn follow_twins(writes: &[RecordWrite], state: &dyn AdminState) -> Ve
 
         // The store's own version of a tax that came with an item is the one that is charged. Their name ties the two.
         let own = old.own_version(&all);
-        let id = own.map_or(&old.id, |it| &it.id);
+        let twin = own.or(twin_of(&old, &all));
+        let is_changed = |it: &TaxCategory| it.id == old.id || Some(it) == twin;
         let is_untied = |sent: &&TaxCategory| {
-            new.name != old.name && sent.own_version(&all).is_some_and(|it| it.id == *id)
+            new.name != old.name && sent.own_version(&all).is_some_and(is_changed)
         };
 
-        let others = own.or(twin_of(&old, &all)).into_iter();
-        for other in others.chain(all.iter().filter(is_untied)) {
+        for other in twin.into_iter().chain(all.iter().filter(is_untied)) {
             if written.iter().all(|it| it.key().1 != other.id.0) {
                 followers.push(Record::Tax(new.with_id(&other.id)).into());
             }
