@@ -1158,6 +1158,7 @@ admin-drops-scheduled = Artículos unidos con un cambio programado que ya no emp
 admin-reuses-number = Números que una tienda ya usa para otra cosa: { $count }. Por ejemplo, allí { $number } es { $ours } y pasaría a ser { $theirs }. Elija otro número si no son lo mismo.
 admin-takes-code = Etiquetas que venderían otro artículo: { $count }. Por ejemplo, { $code } vende { $ours } y pasaría a vender { $theirs }.
 admin-shares-number = El número { $number } sigue designando { $theirs } de la cadena. En los archivos, escriba { $number }~{ $tag } para { $ours }.
+admin-adopts-without-terms = Artículos de una tienda que recibirían también las demás, incluidas las futuras, pero sin su impuesto, edad mínima, depósito o contenido: { $count }, como { $name }. Elija esa tienda, o añádalos antes a todas las tiendas.
 admin-access-only-here = Esto cambia el acceso de { $name } solo en esta tienda. En cualquier otra tienda de la cadena, el PIN y el rol anteriores siguen valiendo hasta que se cambien allí o en la central.
 admin-misses-store-defaults = { $name } pasa a una categoría para la que { $store } tiene su propio impuesto o edad mínima, y no los recibe. Elija después esa tienda y fíjelos en el artículo.
 admin-withdraws-items = Artículos que dejan de venderse: { $count }, como { $name }. Las tiendas conservan las existencias, pero no pueden venderlas, ni tampoco un lote que las contenga. Una tienda que tenía un artículo antes que la cadena lo sigue vendiendo en sus propias condiciones.

@@ -20,6 +20,8 @@ use crate::{Result, bail};
 const NAMES_MAX: usize = 5;
 /// The number of questions about the rules of single stores.
 const STORE_QUESTIONS_MAX: usize = 20;
+/// The fields besides the price that decide what a customer pays, and who may buy.
+const TERMS: [&str; 4] = ["tax", "age_min", "deposit", "kit"];
 /// The fields that decide which goods an item is.
 const IDENTIFYING: [&str; 4] = [Record::CODES, "archived", "description", "sold_by"];
 
@@ -53,6 +55,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_unreached_taxes(change, state)?,
         review_missing_general_tax(change, state)?,
         review_last_manager(change, state)?,
+        review_partial_adoptions(change, state)?,
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_taken_numbers(&items, state)?,
@@ -182,6 +185,38 @@ fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Vec<Note> {
         Some(question.note())
     });
     questions.collect()
+}
+
+/// Asks about writes that are enough to create a store's item in other stores, but leave out some of its terms.
+fn review_partial_adoptions(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    if state.is_one_store() {
+        return Ok(None);
+    }
+
+    let adopts = |write: &&RecordWrite| {
+        matches!(write, RecordWrite::Item(id, _)
+            if id.is_from_a_store() && write.creates() && !state.is_chains_item(id))
+    };
+    let writes = change.writes.iter().filter(adopts).collect_vec();
+    let in_stores = state.in_stores(writes.iter().map(|it| it.key()))?;
+
+    let mut partial = writes.iter().filter_map(|write| {
+        let own = in_stores.get(&write.key())?;
+        let Record::Item(item) = own else {
+            return None;
+        };
+
+        let elsewhere = write.apply(None)?;
+        let is_lost = |field: &&str| {
+            !write.states(field) && own.field_value(field) != elsewhere.field_value(field)
+        };
+        TERMS.iter().any(is_lost).then_some(&item.description)
+    });
+
+    Ok(partial.next().map(|name| {
+        let count = 1 + partial.count();
+        i18n::admin::AdoptsWithoutTerms { count, name }.note()
+    }))
 }
 
 /// Asks about new items that get each store's general tax, if some stores have none.

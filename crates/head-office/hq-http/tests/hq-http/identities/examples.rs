@@ -1890,3 +1890,31 @@ async fn a_merge_names_the_rules_of_a_store_that_its_item_leaves() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_asks_before_a_row_spreads_its_only_stores_item_without_its_terms() {
+    for (file, is_asked) in [
+        ("item_id,description,price\n7,Thing 5,2.10", true),
+        (
+            "item_id,description,price,age_min\n7,Thing 5,2.10,21",
+            false,
+        ),
+        ("item_id,price\n7,2.10", false),
+    ] {
+        with_chain(0, async |run| {
+            let shop = &mut run.shops[0];
+            shop.import(&format!("{HEADER},age_min\n7,Thing 5,2.00,,21"), run.now_ms);
+            shop.enroll(&run.hq, run.now_ms).await;
+            shop.sync(&run.hq, run.now_ms).await;
+
+            run.publish(file.to_owned()).await;
+
+            assert_eq!(
+                run.questions.contains("all others would get"),
+                is_asked,
+                "{file}"
+            );
+        })
+        .await;
+    }
+}
