@@ -678,6 +678,7 @@ enroll-items-merged = Artikel, die die Kette mit demselben Barcode oder mit ders
 enroll-codes-kept = Nummern, die in der Kette für andere Ware stehen: { $count }.
 enroll-items-added = Artikel, die von der Kette hinzukommen: { $count }.
 enroll-tax-kept = Diese Filiale behält ihre Steuer von { $ours }, auch für die Artikel der Kette. Die Kette hat { $theirs }.
+enroll-tax-lacking = { $name } und alle weiteren Artikel mit der Steuer „{ $tax }“ der Kette lassen sich hier erst verkaufen, wenn diese Filiale einen Satz dafür hat. Tragen Sie ihn gleich nach dem Beitritt unter Einstellungen › Steuern ein, oder lassen Sie ihn vorher von der Zentrale veröffentlichen.
 enroll-tax-guessed = { $name } ({ $rate }) wird die allgemeine Steuer dieser Filiale, weil die meisten Ihrer Artikel sie haben. Die Artikel der Kette erhalten sie hier, und Ihre Artikel mit dieser Steuer erhalten anderswo die dortige allgemeine Steuer. Ist das falsch, importieren Sie zuerst die richtige Steuer mit der Kennung „standard“.
 enroll-staff-added = Ihr Personal bleibt. Diese Mitarbeiter der Kette können sich hier ebenfalls anmelden: { $names }.
 enroll-promotions-added = Diese Aktionen der Kette gelten auch hier: { $names }.

@@ -697,6 +697,7 @@ enroll-items-merged = Items that the chain has too, with the same barcode, or th
 enroll-codes-kept = Numbers that mean other goods in the chain: { $count }.
 enroll-items-added = Items that the chain adds: { $count }.
 enroll-tax-kept = This store keeps its tax of { $ours }, also for the chain's items. The chain has { $theirs }.
+enroll-tax-lacking = { $name } and any others with the chain’s tax “{ $tax }” cannot be sold here until this store has a rate for it. Enter one under Settings › Taxes right after joining, or have head office publish one first.
 enroll-tax-guessed = { $name } ({ $rate }) becomes this store’s general tax, because most of your items have it. The chain’s items get it here, and your items that have it get each other store’s general tax there. If that is wrong, first import the right tax with the id “standard”.
 enroll-staff-added = Your staff stay. These employees of the chain can sign in here too: { $names }.
 enroll-promotions-added = These promotions of the chain run here too: { $names }.

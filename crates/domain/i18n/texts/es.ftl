@@ -678,6 +678,7 @@ enroll-items-merged = Artículos que la cadena también tiene, con el mismo cód
 enroll-codes-kept = Números que designan otros artículos en la cadena: { $count }.
 enroll-items-added = Artículos que añade la cadena: { $count }.
 enroll-tax-kept = Esta tienda mantiene su impuesto del { $ours }, también para los artículos de la cadena. La cadena tiene el { $theirs }.
+enroll-tax-lacking = { $name } y los demás artículos con el impuesto «{ $tax }» de la cadena no se podrán vender aquí hasta que esta tienda tenga un tipo para él. Introdúzcalo en Ajustes › Impuestos nada más unirse, o pida antes a la central que lo publique.
 enroll-tax-guessed = { $name } ({ $rate }) pasa a ser el impuesto general de esta tienda, porque lo tiene la mayoría de sus artículos. Los artículos de la cadena lo reciben aquí, y los suyos que lo tienen reciben el impuesto general de cada otra tienda. Si no es correcto, importe antes el impuesto correcto con el id «standard».
 enroll-staff-added = Su personal se mantiene. Estos empleados de la cadena también pueden iniciar sesión aquí: { $names }.
 enroll-promotions-added = Estas promociones de la cadena también se aplican aquí: { $names }.

@@ -678,6 +678,7 @@ enroll-items-merged = Articles que l’enseigne a aussi, avec le même code-barr
 enroll-codes-kept = Numéros qui désignent d’autres articles dans l’enseigne : { $count }.
 enroll-items-added = Articles que l’enseigne ajoute : { $count }.
 enroll-tax-kept = Ce magasin garde sa taxe de { $ours }, y compris pour les articles de l’enseigne. L’enseigne applique { $theirs }.
+enroll-tax-lacking = { $name } et les autres articles soumis à la taxe « { $tax } » de l’enseigne ne pourront pas être vendus ici tant que ce magasin n’aura pas de taux pour elle. Saisissez-le sous Paramètres › Taxes dès l’adhésion, ou demandez d’abord au siège de le publier.
 enroll-tax-guessed = { $name } ({ $rate }) devient la taxe générale de ce magasin, car la plupart de vos articles l’ont. Les articles de l’enseigne la reçoivent ici, et les vôtres qui l’ont reçoivent ailleurs la taxe générale de chaque magasin. Si c’est faux, importez d’abord la bonne taxe avec l’identifiant « standard ».
 enroll-staff-added = Votre personnel reste. Ces employés de l’enseigne peuvent aussi se connecter ici : { $names }.
 enroll-promotions-added = Ces promotions de l’enseigne s’appliquent aussi ici : { $names }.

@@ -149,12 +149,24 @@ impl JoinReview {
                 _ => None,
             })
         };
-        review.merge_effects = admin::merge_effects(&review.duplicates, &scheduled, &|_, id| {
+        let tax_of = |id: &TaxId| {
             store
                 .tax(id)
                 .or_else(|| kept_tax(id))
                 .or_else(|| published_tax(id))
-        });
+        };
+        review.merge_effects =
+            admin::merge_effects(&review.duplicates, &scheduled, &|_, id| tax_of(id));
+
+        let lacks_tax =
+            |(_, chains): &&(Item, Item)| !chains.tax.is_untaxed() && tax_of(&chains.tax).is_none();
+        let untaxable = review.duplicates.iter().filter(lacks_tax);
+        for (own, chains) in untaxable.unique_by(|(_, chains)| &chains.tax) {
+            let (name, tax) = (&own.description, &chains.tax);
+            review
+                .merge_effects
+                .push(enroll::TaxLacking { name, tax }.note());
+        }
 
         let pairs = review.duplicates.iter();
         let pairs = pairs.map(|(own, chains)| (own.clone(), admin::regrouped(own, chains)));

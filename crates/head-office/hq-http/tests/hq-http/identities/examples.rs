@@ -31,6 +31,24 @@ impl Run {
         self.submit(request).await.unwrap();
     }
 
+    /// Returns what the first store is told before it joins.
+    async fn review_of_joining(&self) -> String {
+        let shop = &self.shops[0];
+        let profile = store_profile(shop.id(), &[SIGNING_LANE]);
+        self.hq
+            .enroll_directly("Shop", "", profile, self.now_ms)
+            .await
+            .unwrap();
+
+        let (_, first) = shop.next_publication(&self.hq, self.now_ms).await.unwrap();
+        let review = lane::JoinReview::new(&first, &shop.view(), self.now_ms).unwrap();
+        review
+            .differences()
+            .iter()
+            .map(ToString::to_string)
+            .collect()
+    }
+
     fn price_in(&self, shop: usize, label: &str) -> Option<i64> {
         let item = self.shops[shop].scan(label)?;
         (!item.archived).then_some(item.price.minor())
@@ -1874,13 +1892,7 @@ async fn a_merge_names_the_rules_of_a_store_that_its_item_leaves() {
             let told = if joins_first {
                 run.questions.clone()
             } else {
-                let shop = &run.shops[0];
-                let profile = store_profile(shop.id(), &[SIGNING_LANE]);
-                run.hq.enroll_directly("Shop", "", profile, run.now_ms).await.unwrap();
-
-                let (_, first) = shop.next_publication(&run.hq, run.now_ms).await.unwrap();
-                let review = lane::JoinReview::new(&first, &shop.view(), run.now_ms).unwrap();
-                review.differences().iter().map(ToString::to_string).collect()
+                run.review_of_joining().await
             };
 
             for words in ["sales ban no longer covers", "“Cheers” stops", "other stores sell"] {
@@ -1917,4 +1929,19 @@ async fn head_office_asks_before_a_row_spreads_its_only_stores_item_without_its_
         })
         .await;
     }
+}
+
+#[tokio::test]
+async fn a_joining_store_hears_that_a_merged_item_needs_a_tax_that_it_lacks() {
+    with_chain(0, async |run| {
+        let code = BARCODES[0];
+        run.publish(format!("{HEADER},tax\n50,Thing 0,2.00,{code},liquor"))
+            .await;
+        run.shops[0].import(&format!("{HEADER}\n7,Thing 0,2.00,{code}"), run.now_ms);
+
+        let told = run.review_of_joining().await;
+
+        assert!(told.contains("“liquor” cannot be sold here"), "{told}");
+    })
+    .await;
 }
