@@ -301,7 +301,7 @@ impl FileWrites {
                         Err(reason)
                     }
                     FilePart::Row(row) => {
-                        match read.add_row(row, &mut merger, &mut staged, &in_stores)? {
+                        match read.add_row(row, &mut merger, &taxes, &mut staged, &in_stores)? {
                             Err(reason) => Err(only_in_stores(row, &staged)?.unwrap_or(reason)),
                             key => key,
                         }
@@ -369,6 +369,7 @@ impl FileWrites {
         &mut self,
         row: &RowPatch,
         merger: &mut Merger,
+        taxes: &[TaxCategory],
         staged: &mut Staged<'_, '_>,
         in_stores: &BTreeMap<ItemCode, Vec<ItemId>>,
     ) -> Result<std::result::Result<RecordKey, String>> {
@@ -386,6 +387,10 @@ impl FileWrites {
         for place in 0..holders.len().max(1) {
             let code = row.barcode_key().zip(holders.get(place).cloned());
             staged.codes.extend(code);
+
+            // The file's merger would take the row for a duplicate of itself.
+            let mut repeater = (place > 0).then(|| Merger::for_publication(taxes.to_vec()));
+            let merger = repeater.as_mut().unwrap_or(&mut *merger);
 
             match merger.write_row(row.clone(), staged) {
                 Err(problems) => result = Err(problems.iter().join("; ")),

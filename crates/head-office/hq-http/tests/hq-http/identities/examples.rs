@@ -1945,3 +1945,21 @@ async fn a_joining_store_hears_that_a_merged_item_needs_a_tax_that_it_lacks() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_price_list_by_barcode_reaches_each_stores_own_item() {
+    with_chain(0, async |run| {
+        let code = BARCODES[0];
+        run.shops[1].import(&format!("{HEADER}\n8,Thing 0,4.00,{code}"), run.now_ms);
+        run.start_with(&format!("7,Thing 0,4.00,{code}")).await;
+
+        let request = PublishRequest::of_files("Ada", rows(&format!("gtin,price\n{code},4.80")));
+        let outcome = run.hq.publish(request, run.now_ms).await.unwrap();
+
+        assert_eq!(
+            (outcome.preview.changed, outcome.preview.skipped.count),
+            (2, 0)
+        );
+    })
+    .await;
+}
