@@ -27,6 +27,8 @@ const TRANSFER_AUTHOR: &str = "transfer";
 /// The largest difference in price at which a shipment joins an item with its barcode. Beyond it, one store may be
 /// selling a whole pack under the barcode of one piece.
 const SAME_CODE_PERCENT_MAX: i128 = 200;
+/// The same if the two also have different names.
+const OTHER_NAME_PERCENT_MAX: i128 = 50;
 /// The same for an item that only has the shipment's number and name.
 const SAME_NAME_PERCENT_MAX: i128 = 25;
 
@@ -202,7 +204,11 @@ fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> R
 /// Returns whether a shipment becomes part of the receiver's item. Nobody reviews that, so the two must agree closely.
 fn can_join(shipped: &Item, own: &Item) -> bool {
     let percent = if shipped.codes.iter().any(|code| own.codes.contains(code)) {
-        SAME_CODE_PERCENT_MAX
+        if catalog::fold_text(&shipped.description) == catalog::fold_text(&own.description) {
+            SAME_CODE_PERCENT_MAX
+        } else {
+            OTHER_NAME_PERCENT_MAX
+        }
     } else if [shipped, own]
         .iter()
         .flat_map(|it| &it.codes)

@@ -1963,3 +1963,20 @@ async fn a_price_list_by_barcode_reaches_each_stores_own_item() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_shipment_of_singles_does_not_join_a_pack_with_their_barcode() {
+    for (name, arrives_at) in [("Thing 0", 1300), ("Thing 0 six-pack", 500)] {
+        with_chain(0, async |run| {
+            let code = BARCODES[0];
+            run.shops[1].import(&format!("{HEADER}\n8,{name},13.00,{code}"), run.now_ms);
+            let item = run.start_with(&format!("7,Thing 0,5.00,{code}")).await;
+
+            run.transfer(0, 1, item.clone()).await;
+            run.sync_all().await;
+
+            assert_eq!(run.price_in(1, &item.id.exact_code()), Some(arrives_at));
+        })
+        .await;
+    }
+}
