@@ -230,14 +230,17 @@ impl dyn Reference + '_ {
             return self.current_item(&ItemId::resolve(text, own, |_| false));
         }
 
-        let own_item = own.and_then(|own| self.current_item(&own.id(text)));
+        let is_shared = self.may_have_stores_item(text);
+        let own_item = match own {
+            Some(own) if is_shared => self.current_item(&own.id(text)),
+            _ => None,
+        };
         if own_item.as_ref().is_some_and(|item| !item.archived) {
             return own_item;
         }
 
-        let id = self
-            .other_stores_item(text)
-            .unwrap_or_else(|| text.as_str().into());
+        let others = is_shared.then(|| self.other_stores_item(text)).flatten();
+        let id = others.unwrap_or_else(|| text.as_str().into());
         let Some(numbered) = self.current_item(&id) else {
             return holder(code)
                 .and_then(|id| self.current_item(&id))

@@ -121,6 +121,11 @@ pub trait Reference {
         Vec::new()
     }
 
+    /// Returns `false` if no store has created an item with this number, which saves looking for one.
+    fn may_have_stores_item(&self, _number: &str) -> bool {
+        true
+    }
+
     /// Returns the item that another store has created and that a number means, unless the store has its own. In a
     /// store, that is whichever came first. At head office, it is the only item with the number.
     fn other_stores_item(&self, _number: &str) -> Option<ItemId> {

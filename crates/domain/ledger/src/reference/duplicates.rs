@@ -107,13 +107,7 @@ impl StoreView<'_> {
     /// Implements [`Reference::other_stores_item`]. A number stays with the item that has brought it here, except that
     /// another store's item gives it up when it goes off sale. The chain's item wins a tie.
     pub(crate) fn first_foreign_item(&self, number: &str) -> Result<Option<ItemId>> {
-        // Every typed number comes here, and usually costs only this read.
-        let prefix = ItemId::prefix_for(number);
-        let rows = self.tables.scan(Table::Item, prefix.as_bytes(), 1)?;
-        if !rows
-            .iter()
-            .any(|(key, _)| key.starts_with(prefix.as_bytes()))
-        {
+        if !self.may_have_stores_item(number) {
             return Ok(None);
         }
 

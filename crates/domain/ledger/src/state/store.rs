@@ -431,6 +431,16 @@ impl Reference for StoreView<'_> {
         (self as &dyn Reference).find_by_code(code, holder)
     }
 
+    fn may_have_stores_item(&self, number: &str) -> bool {
+        let prefix = ItemId::prefix_for(number);
+        let next = self.defer_error(self.tables.scan(Table::Item, prefix.as_bytes(), 1));
+
+        next.is_none_or(|rows| {
+            rows.iter()
+                .any(|(key, _)| key.starts_with(prefix.as_bytes()))
+        })
+    }
+
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
         self.defer_error(self.first_foreign_item(number))?
     }
