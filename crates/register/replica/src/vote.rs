@@ -466,6 +466,8 @@ impl Machine {
         self.is_expecting = match state {
             State::Starting | State::Stalled => self.is_expecting,
             State::Opening => self.has_right_to_open(seen),
+            // A new epoch's state can arrive before its leader has a quorum, and the outage is still the opening's.
+            State::CutOff => self.is_expecting && seen.can_take_part(),
             _ => false,
         };
         if state != self.state {
@@ -557,6 +559,34 @@ mod tests {
         end_epoch(&mut seen);
         assert_eq!(machine.step(&seen), [Action::Cancel]);
         assert_eq!(machine.state(), State::Opening);
+    }
+
+    #[test]
+    fn an_opening_lasts_until_the_store_works_or_patience_ends() {
+        for is_leader_heard in [false, true] {
+            let (mut machine, mut seen) = only_voter();
+            seen.store.lineage = Lineage::default().forked_at(10);
+            seen.node.is_only_voter = false;
+            seen.unanswered_for = STALL_TIMEOUT;
+            end_epoch(&mut seen);
+            seen.elapsed = Duration::from_millis(2_500);
+            machine.step(&seen);
+            assert_eq!(machine.state(), State::Opening);
+
+            seen.elapsed = Duration::from_millis(1);
+            seen.node.has_quorum = is_leader_heard;
+            machine.step(&seen);
+
+            seen.node.applied = seen.node.newest.base();
+            seen.node.has_quorum = false;
+            machine.step(&seen);
+            assert_eq!(machine.state(), State::CutOff);
+            assert!(!machine.status(&seen).is_offline);
+
+            seen.elapsed = founding::PATIENCE;
+            machine.step(&seen);
+            assert!(machine.status(&seen).is_offline);
+        }
     }
 
     #[test]

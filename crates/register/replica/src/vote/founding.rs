@@ -74,9 +74,7 @@ impl Machine {
         let is_morning =
             self.is_morning || seen.store.is_day_over || failpoints::is("cut-off-lane-opens");
 
-        seen.store.is_member
-            && !seen.node.has_failed
-            && (is_morning || is_overtaken || self.must_act(seen))
+        seen.can_take_part() && (is_morning || is_overtaken || self.must_act(seen))
     }
 
     /// A peer that was cut off from selling lanes shows that the store may be working elsewhere.

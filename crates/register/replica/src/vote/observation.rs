@@ -127,6 +127,11 @@ impl Observation {
         number == self.me || self.peers.iter().any(is_it)
     }
 
+    /// Whether this lane is a member whose Raft node runs.
+    pub(super) fn can_take_part(&self) -> bool {
+        self.store.is_member && !self.node.has_failed
+    }
+
     /// Whether a peer is part of a quorum in the newest epoch.
     pub(super) fn has_working_peer(&self) -> bool {
         self.reports()
