@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use catalog::{
-    Item, ItemCode, ItemId, Layer, LayerWrite, PublishedSlot, Record, RecordSection, RecordWrite,
-    Reference, SlotAction, TaxCategory, TaxId,
+    Item, ItemCode, ItemId, Layer, LayerWrite, PublishedSlot, Record, RecordId, RecordKey,
+    RecordSection, RecordWrite, Reference, SlotAction, TaxCategory, TaxId,
 };
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use money::{Rate, UnitCost};
@@ -147,6 +147,8 @@ fn add_group(
                 other if before.is_none() => implied.push((other, [Record::WHOLE.into()].into())),
                 _ => {}
             }
+        } else if before.is_none() && !write.creates() && is_another_stores(&key, &store) {
+            // Head office sends a change to one store's own record to all the stores in its scope.
         } else if !is_set {
             complete.extend(
                 write
@@ -198,6 +200,13 @@ fn add_group(
         )?;
     }
     staged.add(slot, complete, now_ms)
+}
+
+fn is_another_stores((section, id): &RecordKey, store: &dyn Reference) -> bool {
+    let id = ItemId::from(id.as_str());
+    let is_tagged = matches!(section, RecordSection::Items | RecordSection::Employees);
+
+    is_tagged && id.is_from_a_store() && store.store_tag().is_some_and(|own| !own.owns(&id))
 }
 
 /// Returns the part of a suggested count and cost that replaces nothing which the store knows itself.

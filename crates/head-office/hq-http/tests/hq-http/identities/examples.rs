@@ -1953,13 +1953,10 @@ async fn a_price_list_by_barcode_reaches_each_stores_own_item() {
         run.shops[1].import(&format!("{HEADER}\n8,Thing 0,4.00,{code}"), run.now_ms);
         run.start_with(&format!("7,Thing 0,4.00,{code}")).await;
 
-        let request = PublishRequest::of_files("Ada", rows(&format!("gtin,price\n{code},4.80")));
-        let outcome = run.hq.publish(request, run.now_ms).await.unwrap();
+        run.publish(format!("gtin,price\n{code},4.80")).await;
+        run.sync_all().await;
 
-        assert_eq!(
-            (outcome.preview.changed, outcome.preview.skipped.count),
-            (2, 0)
-        );
+        assert_eq!([0, 1].map(|shop| run.price_in(shop, code)), [Some(480); 2]);
     })
     .await;
 }
