@@ -89,14 +89,9 @@ impl Staged<'_, '_> {
             return Ok(Vec::new());
         };
 
-        let mut holders = Vec::new();
-        for id in in_stores.get(&code).into_iter().flatten() {
-            self.state
-                .borrow_from_stores([(RecordSection::Items, id.0.clone())])?;
-            if self.item(id).is_some_and(|item| item.codes.contains(&code)) {
-                holders.push(id.clone());
-            }
-        }
+        let ids = in_stores.get(&code).map_or(&[][..], Vec::as_slice);
+        let holders = self.state.borrow_holders(&code, ids)?;
+        let mut holders = Vec::from_iter(holders.into_iter().map(|it| it.id));
 
         // A complete row would create each store's item in all the others.
         if row.is_complete() && holders.len() > 1 {

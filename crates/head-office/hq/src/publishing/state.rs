@@ -583,6 +583,25 @@ impl<'a> ScopeState<'a> {
         Ok(())
     }
 
+    /// Borrows the items of single stores that a code sells, from among those that have ever had it. Returns none if
+    /// they are different goods, as with a code that the stores have chosen themselves.
+    pub fn borrow_holders(&self, code: &ItemCode, ids: &[ItemId]) -> Result<Vec<Item>> {
+        self.borrow_from_stores(ids.iter().map(|id| (RecordSection::Items, id.0.clone())))?;
+
+        let has_code = |id: &&ItemId| self.item(id).is_some_and(|it| it.codes.contains(code));
+        let sold = ids.iter().filter(has_code);
+        let sold = sold.filter_map(|id| (self as &dyn Reference).current_item(id));
+        let mut holders = sold.unique_by(|it| it.id.clone()).collect_vec();
+
+        // Stores that agree on a name and a unit need only one comparison.
+        let kinds = holders.iter().unique_by(|it| (&it.description, it.sold_by));
+        let mut pairs = kinds.collect_vec().into_iter().array_combinations();
+        if !pairs.all(|[one, other]| one.is_same_goods(other)) {
+            holders.clear();
+        }
+        Ok(holders)
+    }
+
     /// Makes lookups of a key return `record`.
     pub fn assume(&self, key: RecordKey, record: Option<Record>) {
         self.known.borrow_mut().insert(key, record);

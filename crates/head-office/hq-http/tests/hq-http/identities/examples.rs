@@ -1977,3 +1977,17 @@ async fn a_shipment_of_singles_does_not_join_a_pack_with_their_barcode() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_price_list_leaves_out_a_code_that_sells_different_goods_in_two_stores() {
+    with_chain(0, async |run| {
+        run.shops[1].import(&format!("{HEADER}\n8,Thing 1,4.00,1020"), run.now_ms);
+        run.start_with("7,Thing 0,4.00,1020").await;
+
+        let request = PublishRequest::of_files("Ada", rows("gtin,price\n1020,4.80"));
+        let preview = run.hq.publish(request, run.now_ms).await.unwrap().preview;
+
+        assert_eq!((preview.changed, preview.skipped.count), (0, 1));
+    })
+    .await;
+}
