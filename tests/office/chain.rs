@@ -119,6 +119,21 @@ fn publish_promotion(browser: &Browser, lane: &Lane, stores: [&str; 2]) {
     browser.expect("Soup, 4 for 7.00");
 }
 
+/// Imports a price by a code under which each store sells an item of its own.
+async fn reprice_each_stores_item(browser: &Browser, chain: &Store, other: &Lane) {
+    browser.open(&hq_link(chain));
+    browser.open("/items/import?purpose=prices");
+    browser.upload("prices.csv", b"gtin,price\n4225,1.61\n");
+    browser
+        .click("Import these changes")
+        .expect("that this replaces: 2");
+    browser.click("Save anyway").expect("Published");
+
+    for lane in [&chain.lanes[0], other] {
+        expect_price(lane, "4225", Some(161)).await;
+    }
+}
+
 fn manage_programs(browser: &Browser) {
     submit(browser, "/admin/tokens", &[("name", "erp")]);
     let link = format!("/sign-in/link?token={}", secret(browser));
@@ -160,6 +175,7 @@ async fn a_regional_manager_sees_one_region_and_needs_approval() {
     submit(&browser, &browser.url(), &[("region", "South")]);
     browser.expect_at("/", "South 1 of 1");
     publish_promotion(&browser, lane, [&north_id, &south_id]);
+    reprice_each_stores_item(&browser, &south, lane).await;
 
     browser.open(&hq_link(&south));
     submit(&browser, "/admin/approvals", &[("limit", "1")]);

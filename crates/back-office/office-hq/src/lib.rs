@@ -22,10 +22,11 @@ mod stock;
 mod stores;
 mod today;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::Request;
-use catalog::{PhotoDigest, PhotoFile};
+use catalog::{Item, ItemCode, PhotoDigest, PhotoFile};
 use hq::{HeadOffice, HqError};
 use hq_http::{HqPeer, HqServices, now_ms};
 use i18n::Texts;
@@ -213,6 +214,14 @@ impl office::host::SiteHost for ChainOffice {
         section: catalog::RecordSection,
     ) -> OfficeResult<maud::Markup> {
         adoption::list(cx, section)
+    }
+
+    fn items_in_stores(
+        &self,
+        cx: &Cx,
+        codes: Vec<ItemCode>,
+    ) -> OfficeResult<BTreeMap<ItemCode, Vec<Item>>> {
+        wait(self.hq.items_in_stores(publish_scope(cx), codes, now_ms()))
     }
 
     fn forward(

@@ -18,13 +18,14 @@ mod staff;
 mod stock;
 mod timeline;
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
 use api::link::LinkKey;
 use api::{LaneProblem, LaneView, Query, QueryReply, Request, request};
-use catalog::{PhotoDigest, PhotoFile, Reference};
+use catalog::{Item, ItemCode, PhotoDigest, PhotoFile, Reference};
 use lane::BrowserForm;
 use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError};
 use model::{BusinessDay, Refusal};
@@ -286,6 +287,14 @@ impl office::host::SiteHost for LaneOffice {
 
     fn added_in_stores(&self, _: &Cx, _: catalog::RecordSection) -> OfficeResult<maud::Markup> {
         Ok(maud::html! {})
+    }
+
+    fn items_in_stores(
+        &self,
+        _: &Cx,
+        _: Vec<ItemCode>,
+    ) -> OfficeResult<BTreeMap<ItemCode, Vec<Item>>> {
+        Ok(BTreeMap::new())
     }
 
     fn submit_change(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange> {

@@ -67,6 +67,8 @@ requests! {
         fn local_promotions() -> maud::Markup, Access::STORES;
         /// Lists the items or employees that match the search, and that only one of the scope's stores has.
         fn added_in_stores(section: catalog::RecordSection) -> maud::Markup, Permit::View;
+        /// Returns the items that single stores of the scope sell under each code. A lane returns nothing.
+        fn items_in_stores(codes: Vec<ItemCode>) -> BTreeMap<ItemCode, Vec<Item>>, Permit::Catalog;
         /// Decides on a request and applies it atomically, at most once for each [`Cx::form_id`]. Each record
         /// needs its own permit as well. Pages call [`Cx::submit`].
         fn submit_change(request: AdminRequest) -> SavedChange, Permit::View;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Item, ItemId, Record, RecordKey, RecordSection, Reference, Settings};
+use catalog::{Item, ItemCode, ItemId, Record, RecordKey, RecordSection, Reference, Settings};
 use ledger::StoreId;
 
 use super::effects::{Recipients, StoreEffect, changed_keys};
@@ -233,6 +233,29 @@ impl HeadOffice {
             let state = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
             let item = state.item(&item);
             state.check().map(|()| item)
+        })
+        .await
+    }
+
+    /// Returns the items that single stores of a scope sell under each of these codes.
+    pub async fn items_in_stores(
+        &self,
+        scope: PublishScope,
+        codes: Vec<ItemCode>,
+        now_ms: u64,
+    ) -> Result<BTreeMap<ItemCode, Vec<Item>>> {
+        self.read(move |tx| {
+            let state = ScopeState::load(tx, &scope, now_ms)?;
+            if codes.len() > LOOKUPS_MAX {
+                state.load_catalog();
+            }
+
+            let mut found = BTreeMap::new();
+            for (code, ids) in state.holders_in_stores(codes.iter().cloned())? {
+                let holders = state.borrow_holders(&code, &ids)?;
+                found.insert(code, holders);
+            }
+            state.check().map(|()| found)
         })
         .await
     }

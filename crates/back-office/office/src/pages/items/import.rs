@@ -106,6 +106,53 @@ struct Known {
     stock: Arc<SiteStock>,
     /// The customers that the file names.
     customers: BTreeMap<CustomerId, Customer>,
+    /// For one of the single stores' items with each of the file's barcodes, those of the other stores.
+    copies: BTreeMap<ItemId, BTreeSet<ItemId>>,
+}
+
+impl Known {
+    /// Adds the items that only single stores have, and that a file names by their barcodes.
+    fn add_items_in_stores(&mut self, cx: &Cx, mut import: Import<&[u8]>) -> OfficeResult<()> {
+        let rows = std::iter::from_fn(|| import.next_row()).take(ROWS_MAX);
+        let codes = rows.flatten().filter_map(|row| row.barcode_key());
+        let unknown = codes.filter(|code| self.item_by_code(code).is_none());
+
+        for (code, holders) in cx.items_in_stores(unknown.collect())? {
+            let Some((first, others)) = holders.split_first() else {
+                continue;
+            };
+
+            let others = others.iter().map(|it| it.id.clone());
+            self.copies
+                .entry(first.id.clone())
+                .or_default()
+                .extend(others);
+
+            let records = Arc::make_mut(&mut self.records);
+            records.codes.insert(code, first.id.clone());
+            let items = holders.into_iter().map(|it| (it.id.clone(), Arc::new(it)));
+            records.items.extend(items);
+        }
+        Ok(())
+    }
+
+    /// Repeats a price or a cost for the other stores' items with the same barcode.
+    fn repeat_for_copies(&self, write: &RecordWrite) -> Vec<RecordWrite> {
+        let copies = self
+            .copies
+            .get(&ItemId(write.key().1))
+            .into_iter()
+            .flatten();
+        let repeat = |item: ItemId| match (write, write.as_whole()) {
+            (RecordWrite::Item(_, values), _) => Some(RecordWrite::Item(item, values.clone())),
+            (_, Some(&Record::Stock { milli, cost, .. })) => {
+                Some(Record::Stock { item, milli, cost }.into())
+            }
+            _ => None,
+        };
+
+        copies.cloned().filter_map(repeat).collect()
+    }
 }
 
 impl Reference for Known {
@@ -248,7 +295,11 @@ impl Upload {
             records: cx.records()?,
             stock: cx.stock()?,
             customers: BTreeMap::new(),
+            copies: BTreeMap::new(),
         };
+        if purpose.kind == ImportKind::Prices && !cx.is_one_store() {
+            known.add_items_in_stores(cx, open(cx, &csv, purpose.kind))?;
+        }
         if purpose.kind == ImportKind::Customers {
             known.customers = named_customers(cx, open(cx, &csv, purpose.kind))?;
         }
@@ -263,6 +314,8 @@ impl Upload {
         let is_too_large = !import.read_into(&mut plan, &known, ROWS_MAX);
 
         let mut writes = plan.writes.remove(&None).unwrap_or_default();
+        let repeated = Vec::from_iter(writes.iter().flat_map(|it| known.repeat_for_copies(it)));
+        writes.extend(repeated);
         writes.retain(|write| match write.as_whole() {
             // A count goes through its worksheet.
             Some(Record::Stock { .. }) if purpose.kind == ImportKind::Count => false,
