@@ -10,7 +10,7 @@ use catalog::{CategoryDefaults, Item, ProductId, Record, Reference, Settings, St
 use itertools::Itertools;
 
 use super::slots::Writer;
-use crate::{Result, StoreView};
+use crate::{Counterpart, Result, StoreView};
 
 /// The fields that a new variant takes from the others.
 const TERMS: [&str; 4] = ["tax", "age_min", "deposit", "attributes"];
@@ -31,6 +31,14 @@ impl StoreView<'_> {
         );
 
         for (item, is_stated) in new {
+            // The merge passes on all terms, but it follows later, and the item is on sale at once.
+            let merged_age = self
+                .age_of_duplicates(item)?
+                .filter(|_| !is_stated("age_min"));
+            item.age_min = merged_age.or(item.age_min);
+            let is_stated =
+                |field| is_stated(field) || (field == "age_min" && merged_age.is_some());
+
             let Some(variants) = item.product().and_then(|id| products.get(id)) else {
                 let stated = StatedTerms {
                     tax: is_stated("tax"),
@@ -66,6 +74,15 @@ impl StoreView<'_> {
             }
         }
         self.check_read_errors()
+    }
+
+    /// Returns the highest minimum age among the store's items that will be merged into a new one.
+    fn age_of_duplicates(&self, new: &Item) -> Result<Option<u8>> {
+        let ages = self.counterparts(new)?.into_iter().map(|it| match it {
+            Counterpart::Duplicate(own) => own.age_min,
+            Counterpart::Namesake { .. } => None,
+        });
+        Ok(ages.max().flatten())
     }
 
     /// Returns the items on sale of some products. An item without variants gives its id to the product that it becomes.

@@ -107,17 +107,20 @@ impl JoinReview {
             .duplicates
             .sort_by_key(|pair| std::cmp::Reverse(price_change(pair)));
 
-        let states_tax = |it: &&RecordChange| {
-            it.published
-                .as_ref()
-                .is_some_and(|it| it.fields.iter().any(|field| field == "tax"))
+        let stating = |field: &str| {
+            let states = |it: &&RecordChange| {
+                let published = it.published.as_ref();
+                published.is_some_and(|it| it.fields.iter().any(|stated| stated == field))
+            };
+            BTreeSet::from_iter(changes.iter().filter(states).map(|it| it.record.key().1))
         };
-        let taxed = BTreeSet::from_iter(
-            changes
-                .iter()
-                .filter(states_tax)
-                .map(|it| it.record.key().1),
-        );
+        let taxed = stating("tax");
+
+        // Any other age is this store's own, which other stores do not check.
+        let aged = stating("age_min");
+        for (_, chains) in &mut review.duplicates {
+            chains.age_min.take_if(|_| !aged.contains(&chains.id.0));
+        }
 
         let lacking = admin::terms_only_in_store(&review.duplicates);
         for (own, chains) in &mut review.duplicates {

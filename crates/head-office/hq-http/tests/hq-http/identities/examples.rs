@@ -1991,3 +1991,25 @@ async fn a_price_list_leaves_out_a_code_that_sells_different_goods_in_two_stores
     })
     .await;
 }
+
+#[tokio::test]
+async fn the_chains_item_has_a_stores_age_check_before_the_two_are_merged() {
+    with_chain(0, async |run| {
+        let code = BARCODES[0];
+        let own = format!("{HEADER},age_min\n8,Thing 0,4.00,{code},21");
+        run.shops[1].import(&own, run.now_ms);
+        run.start_with("7,Thing 5,1.00,").await;
+        run.publish(format!("{HEADER}\n500,Thing 0,4.00,{code}"))
+            .await;
+
+        let shop = &mut run.shops[1];
+        let (after, publication) = shop.next_publication(&run.hq, run.now_ms).await.unwrap();
+        for edit in lane::publication_edits(&publication, after, &shop.view(), run.now_ms).unwrap()
+        {
+            shop.edit(edit, run.now_ms);
+        }
+
+        assert_eq!(shop.scan("500").unwrap().age_min, Some(21));
+    })
+    .await;
+}
