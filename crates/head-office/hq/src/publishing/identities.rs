@@ -533,13 +533,15 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
     let lacking = admin::terms_only_in_store(&merged);
     for (own, chains) in &mut merged {
         let states_tax = taxed.contains(&(RecordSection::Items, chains.id.0.clone()));
-        let is_own_tax = || {
-            let [own, sent] = [&own.tax, &chains.tax].map(|id| tax_of(&own.id, id));
-            own.zip(sent)
-                .is_some_and(|(own, sent)| own.stands_for(&sent))
-        };
-        let changes_tax = states_tax && !(chains.tax.at_home().is_some() && is_own_tax());
-        admin::keep_unstated_terms(own, chains, changes_tax);
+        if states_tax
+            && chains.tax.at_home().is_some()
+            && let Some(home) = state.stores.iter().find(|it| it.store.tag().owns(&own.id))
+            && let Some(sent) = tax_of(&own.id, &chains.tax)
+            && let Some(charged) = state.of_store(home.store)?.own_version_of(&sent)
+        {
+            chains.tax = charged;
+        }
+        admin::keep_unstated_terms(own, chains, states_tax);
     }
 
     let name = |it: &Item| format!("{} ({})", it.description, it.exact_price());

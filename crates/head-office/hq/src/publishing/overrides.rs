@@ -105,8 +105,10 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
                 continue;
             };
             if let (Record::Item(old), Record::Item(new)) = (&old, &mut new)
-                && let Some((own, sent)) = store.tax(&old.tax).zip(sent_tax(&new.tax))
-                && own.stands_for(&sent)
+                && let Some(sent) = sent_tax(&new.tax)
+                && store
+                    .own_version_of(&sent)
+                    .is_some_and(|own| own == old.tax)
             {
                 new.tax.clone_from(&old.tax);
             }

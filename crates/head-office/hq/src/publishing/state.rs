@@ -404,6 +404,11 @@ impl<'a> ScopeState<'a> {
         ScopeState::load(self.tx, &PublishScope::Store(store), self.now_ms)
     }
 
+    /// Returns the tax that this store charges in place of one from another store. See [`TaxCategory::own_version`].
+    pub fn own_version_of(&self, sent: &TaxCategory) -> Option<TaxId> {
+        sent.own_version(&self.taxes()).map(|it| it.id.clone())
+    }
+
     /// Returns a tax as one store has it.
     pub fn tax_in(&self, store: StoreId, id: &TaxId) -> Option<TaxCategory> {
         self.or_default(self.of_store(store).and_then(|state| {
