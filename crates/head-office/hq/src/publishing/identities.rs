@@ -263,16 +263,27 @@ fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
         return Ok(Vec::new());
     }
 
-    let pairs = moved
-        .iter()
-        .map(|(old, new)| (old.clone(), admin::regrouped(old, new)));
-    let pairs = pairs.collect_vec();
+    let key = |item: &Item| (RecordSection::Items, item.id.0.clone());
+    let keys = moved.iter().map(|(old, _)| key(old)).collect_vec();
+    let writers = state.writers_of(&keys.iter().collect_vec())?;
 
     let mut escapes = Vec::new();
     let mut missed = Vec::new();
     for store in &state.stores {
         let own = state.of_store(store.store)?;
-        escapes.extend(admin::review_regrouping(&pairs, &own.settings, ""));
+
+        // A store may have put the item into a department of its own.
+        let pairs = moved.iter().map(|(chains, new)| {
+            let is_edited = writers.contains(&(store.store, key(chains)));
+            let edited = is_edited.then(|| own.item(&chains.id)).flatten();
+            let old = edited.as_ref().unwrap_or(chains);
+            (old.clone(), admin::regrouped(old, new))
+        });
+        escapes.extend(admin::review_regrouping(
+            &pairs.collect_vec(),
+            &own.settings,
+            "",
+        ));
 
         let misses_defaults = |item: &&Item| {
             let [defaults, chains] =
