@@ -43,7 +43,8 @@ pub fn review_regrouping(
     };
     let mut unbanned = changed.iter().filter(leaves_ban);
     if let Some((old, _)) = unbanned.next() {
-        let (count, name) = (1 + unbanned.count(), &old.description);
+        let count = 1 + unbanned.count();
+        let name = &old.description;
         notes.push(admin::RegroupedBan { count, name }.note());
     }
 
@@ -59,7 +60,8 @@ pub fn review_regrouping(
             .any(|it| it.matches_item(old) != it.matches_item(new))
     });
     if let Some((old, _)) = ruled.next() {
-        let (count, name) = (1 + ruled.count(), &old.description);
+        let count = 1 + ruled.count();
+        let name = &old.description;
         notes.push(admin::RegroupedRules { count, name }.note());
     }
 

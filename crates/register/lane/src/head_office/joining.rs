@@ -165,10 +165,11 @@ impl JoinReview {
             |(_, chains): &&(Item, Item)| !chains.tax.is_untaxed() && tax_of(&chains.tax).is_none();
         let untaxable = review.duplicates.iter().filter(lacks_tax);
         for (own, chains) in untaxable.unique_by(|(_, chains)| &chains.tax) {
-            let (name, tax) = (&own.description, &chains.tax);
-            review
-                .merge_effects
-                .push(enroll::TaxLacking { name, tax }.note());
+            let lacking = enroll::TaxLacking {
+                name: &own.description,
+                tax: &chains.tax,
+            };
+            review.merge_effects.push(lacking.note());
         }
 
         let pairs = review.duplicates.iter();
