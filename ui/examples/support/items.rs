@@ -209,6 +209,7 @@ pub fn incoming_transfer() -> model::StockTransfer {
         lot: None,
         quantity: money::Quantity::each(12),
         cost: None,
+        age_min: None,
     }];
     model::StockTransfer {
         shipped: Some(model::StockTransferStep { at_ms: 0, lines }),

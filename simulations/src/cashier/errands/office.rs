@@ -200,6 +200,7 @@ impl SimCashier {
                 lot: None,
                 quantity: Quantity::each(5),
                 cost: None,
+                age_min: None,
             }],
         });
         // The depot also tells head office of this shipment, and of one that is still on its way.

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use catalog::Reference;
 use i18n::exception;
 use model::{
     ChainStore, StockBooking, StockTransfer, StockTransferDifference, StockTransferStage, StoreId,
@@ -17,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::position::{Movement, Place, Stamp};
 use super::value::{Books, Cause};
 use crate::log::apply::Rules;
+use crate::reference::publish::summarize;
 use crate::state::store::decode;
 use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Table};
 
@@ -123,13 +125,46 @@ impl Rules<'_> {
         for copy in &news.transfers {
             if let Some((own, mut record)) = self.own_transfer(copy)?
                 && let Some(partner) = copy.partner_of(own)
-                && record.transfer.merge(copy, partner.store)
+                && self.merge_partners_steps(&mut record.transfer, copy, partner.store)?
             {
                 self.announce_transfer(own, &mut record)?;
                 self.save_transfer(record)?;
             }
         }
         Ok(())
+    }
+
+    /// Adds the steps that `partner` has taken, and returns whether any is new. Raises an exception if a new shipment has
+    /// goods that this store would sell to younger buyers than their sender does.
+    fn merge_partners_steps(
+        &mut self,
+        known: &mut StockTransfer,
+        copy: &StockTransfer,
+        partner: StoreId,
+    ) -> Result<bool> {
+        let was_shipped = known.shipped.is_some();
+        let is_new = known.merge(copy, partner);
+        if was_shipped {
+            return Ok(is_new);
+        }
+
+        let store = self.view();
+        let notes = known.shipped_lines().iter().filter_map(|line| {
+            let years = line.age_min?;
+            let own = (&store as &dyn Reference).current_item(&line.item)?;
+            let note = exception::AgeElsewhere {
+                name: &own.description,
+                years,
+            };
+            (own.age_min < Some(years)).then(|| note.note())
+        });
+        let notes = Vec::from_iter(notes);
+        store.check_read_errors()?;
+
+        if let Some(message) = summarize(notes.into_iter()) {
+            self.raise_for_store(ExceptionKind::CodeMoved, message)?;
+        }
+        Ok(is_new)
     }
 
     /// Raises an exception if a transfer now waits for this store, or if its request was declined.
@@ -191,7 +226,7 @@ impl Rules<'_> {
 
         if record.transfer.shipped.is_none() {
             // A shipment that is known only from its delivery note.
-            record.transfer.merge(&step.1, copy.from.store);
+            self.merge_partners_steps(&mut record.transfer, &step.1, copy.from.store)?;
         }
         record.transfer.merge(&step.1, own);
         record.own_step = Some(step);

@@ -53,6 +53,7 @@ fn step(units: i64, cost: Option<UnitCost>) -> Option<StockTransferStep> {
         lot: None,
         quantity: Quantity::each(units),
         cost,
+        age_min: None,
     }];
     Some(StockTransferStep { at_ms: 1, lines })
 }
@@ -386,6 +387,31 @@ fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception
         ..StockDayTotals::default()
     };
     check_value(&store, expected);
+}
+
+#[test]
+fn the_receiver_hears_once_that_the_sender_asks_for_a_higher_age() {
+    for (own_age, is_by_note) in [(None, false), (Some(18), true), (Some(21), false)] {
+        let (mut store, mut a, _) = two_lanes();
+        let milk = catalog::Item {
+            description: "Milk punch".to_owned(),
+            age_min: own_age,
+            ..catalog::Item::blank("milk".into(), Currency::USD)
+        };
+        let edit = Edit::new("owner", vec![catalog::Record::Item(milk)]);
+        store.ingest(&[a.write(change_fact(&store, edit, 1, 1))]);
+
+        let mut transfer = shipment(NORTH, STORE);
+        transfer.shipped.as_mut().unwrap().lines[0].age_min = Some(21);
+        if !is_by_note {
+            store.ingest(&[a.write(news(transfer.clone()))]);
+        }
+        transfer.received = step(10, None);
+        store.ingest_event(&mut a, recorded(transfer));
+
+        let expected = (own_age < Some(21)).then_some(ExceptionKind::CodeMoved);
+        assert_eq!(open_kinds(&store), Vec::from_iter(expected));
+    }
 }
 
 #[test]

@@ -110,6 +110,7 @@ impl StockTransfer {
             out.number(unit.unwrap_or_default() as u64);
             out.number(line.quantity.milli().unsigned_abs());
             out.number(line.cost.map_or(0, |cost| cost.scaled.unsigned_abs() + 1));
+            out.number(line.age_min.map_or(0, u64::from));
         }
         let data = to_text(&out.0);
         let checksum = checksum(&data);
@@ -223,6 +224,7 @@ impl Reader<'_> {
                 lot: Some(lot).filter(|lot| !lot.is_empty()),
                 quantity,
                 cost: if scaled >= 0 { cost } else { None },
+                age_min: Some(self.number()?).filter(|years| *years > 0),
             })
         });
         let lines = lines.collect::<Option<_>>()?;
@@ -252,6 +254,7 @@ mod tests {
             } else {
                 None
             },
+            age_min: (number % 5 == 0).then_some(21),
         });
         let mut transfer = StockTransfer::new("T-1".to_owned(), store(1, "Köln"), store(2, "Bonn"));
         transfer.shipped = Some(StockTransferStep {

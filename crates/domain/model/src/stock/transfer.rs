@@ -65,6 +65,9 @@ pub struct StockTransferLine {
     /// The sender's average cost. Only shipped lines have one, and only if the sender knew it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost: Option<UnitCost>,
+    /// The minimum age in years at which the sender sells the item. Only shipped lines have one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub age_min: Option<u8>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

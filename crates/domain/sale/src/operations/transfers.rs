@@ -66,6 +66,9 @@ pub(crate) fn decide_numbered(
         }
         .average();
         line.cost = if stage == Shipped { cost } else { None };
+
+        let item = ctx.reference.current_item(&line.item);
+        line.age_min = item.and_then(|it| it.age_min).filter(|_| stage == Shipped);
     }
 
     let at_ms = ctx.now.unix_ms;
@@ -208,6 +211,7 @@ fn parse_lines(
             lot: part.lot,
             quantity: part.quantity,
             cost: None,
+            age_min: None,
         }));
     }
 

@@ -447,3 +447,17 @@ fn every_kind_of_expiration_date_is_enforced() {
     let past_sell_by = lane.submit("scan (01)04006381333931(15)261201(16)261126");
     testkit::assert_refused!(past_sell_by, PastBestBefore);
 }
+
+#[test]
+fn a_shipment_states_the_age_at_which_its_sender_sells_each_item() {
+    for (code, expected) in [("96385074", Some(21)), ("pen", None)] {
+        let lane = Lane::after(&format!("in 103 7391 / stock ship {code} x 1 north"));
+
+        let Some(Event::Stock(model::StockEvent::TransferRecorded { transfer, .. })) =
+            lane.journal.last()
+        else {
+            panic!("{code} was not shipped");
+        };
+        assert_eq!(transfer.shipped_lines()[0].age_min, expected);
+    }
+}

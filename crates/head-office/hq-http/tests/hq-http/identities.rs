@@ -448,6 +448,7 @@ impl Run {
             lot: None,
             quantity: Quantity::each(5),
             cost: None,
+            age_min: None,
         };
         let transfer = StockTransfer {
             shipped: Some(StockTransferStep {

@@ -204,6 +204,7 @@ async fn add_data(office: &TestHq) {
         lot: None,
         quantity: Quantity::each(1),
         cost: UnitCost::parse("0.4321", Currency::USD),
+        age_min: None,
     }];
     let transfer = StockTransfer {
         shipped: Some(StockTransferStep { at_ms: 1, lines }),

@@ -47,6 +47,7 @@ fn step(units: i64) -> Option<StockTransferStep> {
         lot: None,
         quantity: Quantity::each(units),
         cost: None,
+        age_min: None,
     }];
     Some(StockTransferStep { at_ms: 1, lines })
 }

@@ -188,6 +188,7 @@ fn allocate(
                 lot: None,
                 quantity: Quantity::from_milli(units * 1000, unit),
                 cost: None,
+                age_min: None,
             });
         }
 

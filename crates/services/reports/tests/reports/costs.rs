@@ -83,6 +83,7 @@ impl Shop {
             lot: None,
             quantity: Quantity::each(10),
             cost: cost("30"),
+            age_min: None,
         }];
         let transfers = vec![StockTransfer {
             shipped: Some(StockTransferStep { at_ms: 1, lines }),
