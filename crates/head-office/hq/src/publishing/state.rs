@@ -294,6 +294,19 @@ impl<'a> ScopeState<'a> {
         )
     }
 
+    /// Returns the names of the items that the scope's stores have merged into these.
+    pub fn merged_into<'i>(&self, items: impl Iterator<Item = &'i ItemId>) -> Result<Vec<String>> {
+        let sql = "SELECT store, name FROM store_record WHERE goods = $1 AND is_merged = 1";
+        let each = items.map(|id| params![indexable(&id.0)]);
+        let merged = self.tx.fetch_each::<(StoreId, String)>(sql, each)?;
+
+        let stores = BTreeSet::from_iter(self.stores.iter().map(|it| it.store));
+        let in_scope = merged
+            .into_iter()
+            .filter(|(store, _)| stores.contains(store));
+        Ok(in_scope.map(|(_, name)| name).collect())
+    }
+
     /// See [`crate::store_records::copies_of`].
     pub fn copies_of(&self, item: &ItemId) -> Result<Vec<ItemId>> {
         crate::store_records::copies_of(self.tx, item)

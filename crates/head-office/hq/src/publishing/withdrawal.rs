@@ -240,7 +240,7 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
             Record::Item(old)
                 if !old.archived && state.item(&old.id).is_none_or(|it| it.archived) =>
             {
-                ended.push(&old.description);
+                ended.push(old);
             }
             Record::Item(old)
                 if state
@@ -266,9 +266,17 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
     }
 
     let mut questions = Vec::new();
-    if let Some(name) = ended.first() {
+    if let Some(name) = ended.first().map(|it| &it.description) {
         let count = ended.len();
         questions.push(Question(i18n::admin::WithdrawsItems { count, name }.note()));
+    }
+
+    let merged = state.merged_into(ended.iter().map(|it| &it.id))?;
+    if let Some(name) = merged.iter().min() {
+        let count = merged.len();
+        questions.push(Question(
+            i18n::admin::WithdrawalKeepsMerges { count, name }.note(),
+        ));
     }
     if let Some(name) = unchecked.first() {
         let count = unchecked.len();

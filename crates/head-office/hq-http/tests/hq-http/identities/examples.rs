@@ -2013,3 +2013,38 @@ async fn the_chains_item_has_a_stores_age_check_before_the_two_are_merged() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_withdrawal_says_how_to_separate_the_goods_that_an_adoption_has_merged() {
+    with_chain(0, async |run| {
+        let own = format!("{HEADER},age_min\n7,Thing 0,5.00,,21");
+        run.shops[1].import(&own, run.now_ms);
+        let hard = run.shops[1].items().remove(0);
+        let soft = run.start_with("7,Thing 0,4.50,").await;
+
+        let key = (catalog::RecordSection::Items, soft.id.0.clone());
+        let writes = run.hq.adoption(run.shops[0].id(), key, run.now_ms).await;
+        let mut request = PublishRequest::new("Ada", Vec::new());
+        request.change.command = AdminCommand::Import(writes.unwrap());
+        let number = run.submit(request).await.unwrap().number.unwrap();
+        run.sync_all().await;
+
+        let actor = PublishRequest::new("Ada", Vec::new()).actor;
+        let asked = run.hq.withdraw(number, &actor, false, run.now_ms).await;
+        let question = asked.unwrap_err().to_string();
+        assert!(question.contains("stay merged: 1"), "{question}");
+
+        run.withdraw(number).await;
+        run.sync_all().await;
+        let restored = vec![catalog::ItemValue::Archived(false)];
+        run.shops[1].write(
+            vec![RecordWrite::Item(hard.id.clone(), restored)],
+            run.now_ms,
+        );
+        run.sync_all().await;
+
+        let sold = run.shops[1].scan("7").unwrap();
+        assert_eq!((sold.id, sold.age_min), (hard.id, Some(21)));
+    })
+    .await;
+}
