@@ -16,6 +16,9 @@ use super::records::indexable_key;
 use super::state::{LOOKUPS_MAX, ScopeState, lookups};
 use crate::{HqError, Result, bail};
 
+/// The number of ids that the reason for leaving out a row suggests.
+const IDS_SHOWN: usize = 3;
+
 /// The writes that a request's files ask of a scope.
 #[derive(Default)]
 pub(super) struct FileWrites {
@@ -173,13 +176,13 @@ fn only_in_stores(row: &RowPatch, staged: &Staged<'_, '_>) -> Result<Option<Stri
         return Ok(None);
     }
 
-    let numbered = staged
-        .state
-        .numbered_in_stores(RecordSection::Items, [number].into_iter())?;
-    Ok((!numbered.is_empty()).then(|| {
+    let mut ids = staged.state.ever_numbered(number)?;
+    ids.retain(|id| staged.state.stores.iter().any(|it| it.store.tag().owns(id)));
+    Ok((!ids.is_empty()).then(|| {
         format!(
-            "line {}: {number} is a store's own number: choose that store, or give the item's full id",
-            row.row
+            "line {}: {number} is a store's own number: choose that store, or give the item's barcode or full id ({})",
+            row.row,
+            ids.iter().sorted().take(IDS_SHOWN).map(ItemId::exact_code).join(", ")
         )
     }))
 }
