@@ -12,7 +12,7 @@ use model::{
     recovery_attempt_id,
 };
 
-use crate::session::employees::authenticate;
+use crate::session::employees::{active_cashier, authenticate};
 use crate::{Context, Decision};
 
 pub(crate) fn sign_in(
@@ -22,7 +22,7 @@ pub(crate) fn sign_in(
     ctx: &Context<'_>,
 ) -> Decision {
     if !register.locked
-        && let Some(cashier) = &register.cashier
+        && let Some(cashier) = active_cashier(register, ctx)
     {
         return Err(Refusal::AlreadySignedIn {
             name: cashier.name.clone(),

@@ -92,9 +92,11 @@ fn former_employee_finishes_the_sale_and_is_signed_out() {
     lane.assert_refuses("102: train", Refusal::NotSignedIn);
     lane.run("in 102 7391 / out");
 
-    let mut lane = Lane::after(ADA);
-    lane.reference.former_employees.insert("101".into());
-    lane.run("out / in 102 7391");
+    for steps in ["out / in 102 7391", "in 102 7391 / scan yogurt"] {
+        let mut lane = Lane::after(ADA);
+        lane.reference.former_employees.insert("101".into());
+        lane.run(steps);
+    }
 }
 
 #[test]
