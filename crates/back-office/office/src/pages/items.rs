@@ -18,7 +18,7 @@ mod view;
 
 use std::sync::Arc;
 
-use catalog::{Item, ItemCode, RecordId};
+use catalog::{Item, ItemCode, RecordId, TaxCategory, TaxId};
 use itertools::Itertools;
 use maud::{Markup, html};
 
@@ -128,20 +128,28 @@ fn department_options(records: &SiteRecords) -> Vec<(String, String)> {
         .collect()
 }
 
-fn tax_options(cx: &Cx, records: &SiteRecords) -> Vec<(String, String)> {
-    let label = |tax: &catalog::TaxCategory| {
-        let rate = cx.locale.format_percent(tax.rate);
-        let is_namesake = |it: &&catalog::TaxCategory| (&it.name, it.rate) == (&tax.name, tax.rate);
+/// Lists the taxes to choose from. A tax that has several ids is listed once, as `current` if that is one of them.
+fn tax_options(cx: &Cx, records: &SiteRecords, current: Option<&TaxId>) -> Vec<(String, String)> {
+    let all = records.taxes.values().cloned().collect_vec();
+    let is_listed = |tax: &&TaxCategory| match admin::twin_of(tax, &all) {
+        _ if Some(&tax.id) == current => true,
+        Some(twin) => Some(&twin.id) != current && tax.id.0 == TaxId::STANDARD,
+        None => !cx.is_one_store() || tax.own_version(&all).is_none(),
+    };
+    let listed = all.iter().filter(is_listed).collect_vec();
 
-        if records.taxes.values().filter(is_namesake).count() > 1 {
+    let label = |tax: &TaxCategory| {
+        let rate = cx.locale.format_percent(tax.rate);
+        let is_namesake = |it: &&&TaxCategory| (&it.name, it.rate) == (&tax.name, tax.rate);
+
+        if listed.iter().filter(is_namesake).count() > 1 {
             format!("{} ({rate}, {})", tax.name, tax.id)
         } else {
             format!("{} ({rate})", tax.name)
         }
     };
-    records
-        .taxes
-        .values()
+    listed
+        .iter()
         .map(|tax| (tax.id.0.clone(), label(tax)))
         .collect()
 }

@@ -85,7 +85,7 @@ impl BulkChange {
             "department" => {
                 BulkChange::Department(read_option(cx, "to", &department_options(records))?)
             }
-            "tax" => BulkChange::Tax(read_option(cx, "tax", &tax_options(cx, records))?),
+            "tax" => BulkChange::Tax(read_option(cx, "tax", &tax_options(cx, records, None))?),
             "archive" => BulkChange::Archived(true),
             "restore" => BulkChange::Archived(false),
             _ => return None,
@@ -475,7 +475,7 @@ fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Markup {
             .for-value { (input("value", "items-value").decimal()) }
             .for-ending { (input("ending", "items-ending").select(endings)) }
             .for-department { (input("to", "items-department").select(department_options(records))) }
-            .for-tax { (input("tax", "items-tax").select(tax_options(cx, records))) }
+            .for-tax { (input("tax", "items-tax").select(tax_options(cx, records, None))) }
             (price::start_fields(cx))
             .for-sale { (field(cx, "until", "items-bulk-until").date(cx.param("until"))) }
             div { button.btn.go[!cx.has("change")] { (t!(cx, "items-preview")) } }

@@ -76,7 +76,9 @@ fn defaults_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Markup 
         .cloned()
         .unwrap_or_default();
     let unset = || [(String::new(), t!(cx, "category-unset"))];
-    let taxes = unset().into_iter().chain(super::tax_options(cx, records));
+    let taxes = unset()
+        .into_iter()
+        .chain(super::tax_options(cx, records, own.tax.as_ref()));
     let ebt = [("true", "category-ebt-yes"), ("false", "category-ebt-no")]
         .map(|(value, label)| (value.to_owned(), t!(cx, label)));
     let text = |value: Option<String>| value.unwrap_or_default();

@@ -83,7 +83,7 @@ pub(super) fn choices(cx: &Cx, records: &SiteRecords, item: &Item) -> [Vec<(Stri
             &item.department.0,
         ),
         complete(
-            super::tax_options(cx, records),
+            super::tax_options(cx, records, Some(&item.tax)),
             "none",
             i18n::printout::UNTAXED,
             &item.tax.0,
