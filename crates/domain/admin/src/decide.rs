@@ -53,7 +53,7 @@ fn try_decide(
 
     resolve_numbers(&mut writes, is_file, state);
     if state.is_one_store() {
-        writes.extend(taxes::follow_twins(&writes, state));
+        writes.extend(taxes::follow_twins(&writes, &state.taxes()));
     }
 
     let promotions = current_promotions(&writes, state);

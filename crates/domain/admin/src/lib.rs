@@ -39,5 +39,5 @@ pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;
 pub use settings::{SettingsError, settings_error};
 pub use state::{AdminState, DecisionSite};
-pub use taxes::twin_of;
+pub use taxes::{follow_twins, twin_of};
 pub use validation::{card_data_error, promotions_error, record_error};

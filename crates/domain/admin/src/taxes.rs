@@ -5,8 +5,6 @@
 
 use catalog::{Record, RecordSection, RecordWrite, TaxCategory, TaxId};
 
-use crate::AdminState;
-
 /// Returns the other record of a tax that a store has twice.
 pub fn twin_of<'a>(tax: &TaxCategory, all: &'a [TaxCategory]) -> Option<&'a TaxCategory> {
     all.iter().find(|other| {
@@ -15,34 +13,30 @@ pub fn twin_of<'a>(tax: &TaxCategory, all: &'a [TaxCategory]) -> Option<&'a TaxC
     })
 }
 
-/// Returns the writes that repeat each change of a tax for its twin.
-pub(crate) fn follow_twins(writes: &[RecordWrite], state: &dyn AdminState) -> Vec<RecordWrite> {
+/// Returns the writes that repeat each change of one of `all` the taxes for its twin.
+pub fn follow_twins(writes: &[RecordWrite], all: &[TaxCategory]) -> Vec<RecordWrite> {
     let written = Vec::from_iter(
         writes
             .iter()
             .filter(|it| it.key().0 == RecordSection::Taxes),
     );
-    if written.is_empty() {
-        return Vec::new();
-    }
 
-    let all = state.taxes();
     let mut followers = Vec::new();
     for write in &written {
-        let Some(old) = state.tax(&write.key().1.as_str().into()) else {
+        let Some(old) = all.iter().find(|it| it.id.0 == write.key().1) else {
             continue;
         };
         let new = match write.apply(Some(&Record::Tax(old.clone()))) {
-            Some(Record::Tax(new)) if new != old => new,
+            Some(Record::Tax(new)) if new != *old => new,
             _ => continue,
         };
 
         // The store's own version of a tax that came with an item is the one that is charged. Their name ties the two.
-        let own = old.own_version(&all);
-        let twin = own.or(twin_of(&old, &all));
+        let own = old.own_version(all);
+        let twin = own.or(twin_of(old, all));
         let is_changed = |it: &TaxCategory| it.id == old.id || Some(it) == twin;
         let is_untied = |sent: &&TaxCategory| {
-            new.name != old.name && sent.own_version(&all).is_some_and(is_changed)
+            new.name != old.name && sent.own_version(all).is_some_and(is_changed)
         };
 
         for other in twin.into_iter().chain(all.iter().filter(is_untied)) {
