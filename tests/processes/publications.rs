@@ -108,3 +108,48 @@ async fn a_catalog_and_the_records_that_it_needs_take_effect_in_one_step() {
         success(run("test store"));
     }
 }
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn accepting_head_offices_rate_changes_a_general_tax_under_both_its_ids() {
+    let store = start_store(1, true).await;
+    let lane = &store.lanes[0];
+    let taxes = "tax_id,name,rate,parts\nstandard,Sales tax,8,\nstate,Sales tax,8,\n";
+    for (name, text) in [
+        ("taxes.csv", taxes),
+        (
+            "items.csv",
+            "item_id,description,price,tax\nsoap,Soap,10.00,state\n",
+        ),
+        ("settings.toml", "[conflicts]\ntaxes = 'ask'\n"),
+    ] {
+        success(run_as_manager(
+            lane,
+            "import",
+            &[&store.write(name, text), "--yes"],
+        ));
+    }
+
+    let file = store.write(
+        "chain.csv",
+        "tax_id,name,rate,parts\nstandard,Sales tax,7,\n",
+    );
+    success(run_hq_command(&store, &["publish", &file, "--yes"]));
+    let open = lane
+        .wait_for_json("/v1/exceptions", |all| all[0]["kind"] == "record-conflict")
+        .await;
+
+    let number = open[0]["number"].to_string();
+    let options = [
+        "--settle",
+        &number,
+        "--decision",
+        "Theirs",
+        "--accept-published",
+    ];
+    success(run_as_manager(lane, "exceptions", &options));
+
+    lane.sign_in().await;
+    let receipt = lane.complete_sale("scan soap / cash").await;
+    assert_eq!(receipt.totals.total.minor(), 1070);
+}

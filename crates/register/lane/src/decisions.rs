@@ -358,9 +358,10 @@ impl Decisions {
 
     /// Applies the head office records that were held back for a manager's decision on an exception.
     async fn accept_published(&self, manager: &str, number: u64) -> Answer<()> {
-        let (records, is_open) = self.store.view_tentative(|store| {
+        let (records, taxes, is_open) = self.store.view_tentative(|store| {
             Ok((
                 store.held_back_records(number)?,
+                store.taxes()?,
                 store.is_exception_open(number)?,
             ))
         })?;
@@ -373,15 +374,28 @@ impl Decisions {
                  have changed since. Nothing was settled."
             )));
         }
-        let edit = Edit {
+
+        let accepted = Edit {
             source: ChangeSource::Accepted,
             ..Edit::new(manager, records)
         };
-        let accepted = self.store.edit(edit).await.map(drop);
-        accepted.map_err(|error| {
-            self.store
-                .not_accepted(format!("{error} Nothing was settled."))
-        })
+
+        // Head office has published nothing for a twin, so the store writes that. It goes first, because the
+        // exception can still be accepted after a crash in between.
+        let twins = Edit {
+            writes: admin::follow_twins(&accepted.writes, &taxes),
+            ..Edit::new(manager, Vec::new())
+        };
+
+        for edit in [twins, accepted] {
+            if !edit.writes.is_empty() {
+                self.store.edit(edit).await.map_err(|error| {
+                    self.store
+                        .not_accepted(format!("{error} Nothing was settled."))
+                })?;
+            }
+        }
+        Ok(())
     }
 
     async fn commit_settlement(
