@@ -910,6 +910,7 @@ exception-transfer-repeated = Zwei Kassen haben Umlagerung { $number } gebucht. 
 exception-transfer-differs = Umlagerung { $number } von { $from } an { $to } kam mit abweichenden Mengen an (Artikel: erhalten/versendet): { $lines }. Die empfangende Filiale hat die Differenz als Schwund gebucht. In beiden Filialen nach den Artikeln suchen.
 exception-last-one-twice = Das letzte Stück { $description } (Artikel { $item }) wurde zweimal verkauft: auf Bon { $first } und auf Bon { $second }. Der Bestand ist negativ. Nachzählen.
 exception-price-conflict = { $description } (Artikel { $item }): Die Zentrale hat den Preis { $theirs } geschickt, und { $by } hatte hier { $ours } festgelegt.
+exception-rate-conflict = { $name }: Die Zentrale hat den Satz { $theirs } geschickt, und { $by } hatte hier { $ours } festgelegt.
 exception-record-conflict = Die Zentrale hat eine Änderung geschickt, und { $by } hatte hier eine vorgenommen.
 exception-last-manager-stays = Die Zentrale oder Änderungen an verschiedenen Kassen haben die ganze Filialleitung entfernt. Mitarbeiter { $employee } bleibt in der Filialleitung, bis jemand anderes dazu ernannt wird.
 exception-ours-stays = Der Stand der Filiale bleibt.

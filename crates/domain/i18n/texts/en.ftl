@@ -938,6 +938,7 @@ exception-transfer-repeated = Two registers recorded transfer { $number }. Only 
 exception-transfer-differs = Transfer { $number } from { $from } to { $to } arrived with different quantities (item: received/shipped): { $lines }. The receiving store has booked the difference as shrinkage. Look for the items in both stores.
 exception-last-one-twice = The last { $description } (item { $item }) was sold twice: on receipt { $first } and on receipt { $second }. Stock is below zero. Count it.
 exception-price-conflict = { $description } (item { $item }): head office sent a price of { $theirs }, and { $by } had set { $ours } here.
+exception-rate-conflict = { $name }: head office sent a rate of { $theirs }, and { $by } had set { $ours } here.
 exception-record-conflict = head office sent a change, and { $by } had made one here.
 exception-last-manager-stays = Head office, or changes at different registers, removed all managers. Employee { $employee } is still a manager until you make someone else a manager.
 exception-ours-stays = The store's version stays in effect.

@@ -910,6 +910,7 @@ exception-transfer-repeated = Dos cajas registraron el traspaso { $number }. Sol
 exception-transfer-differs = El traspaso { $number } de { $from } a { $to } llegó con otras cantidades (artículo: recibido/enviado): { $lines }. La tienda de destino ha registrado la diferencia como merma. Busque los artículos en ambas tiendas.
 exception-last-one-twice = La última unidad de { $description } (artículo { $item }) se vendió dos veces: ticket { $first } y ticket { $second }. Las existencias son negativas. Haga un recuento.
 exception-price-conflict = { $description } (artículo { $item }): la central envió el precio de { $theirs }, y { $by } había fijado { $ours } aquí.
+exception-rate-conflict = { $name }: la central envió el tipo de { $theirs }, y { $by } había fijado { $ours } aquí.
 exception-record-conflict = la central envió un cambio, y { $by } había hecho otro aquí.
 exception-last-manager-stays = La central, o cambios hechos en distintas cajas, quitaron a todos los encargados. El empleado { $employee } sigue siendo encargado hasta que nombre a otra persona.
 exception-ours-stays = Sigue vigente la versión de la tienda.

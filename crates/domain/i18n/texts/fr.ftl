@@ -910,6 +910,7 @@ exception-transfer-repeated = Deux caisses ont enregistré le transfert { $numbe
 exception-transfer-differs = Le transfert { $number } de { $from } vers { $to } est arrivé avec d’autres quantités (article : reçu/expédié) : { $lines }. Le magasin destinataire a passé l’écart en démarque. Cherchez les articles dans les deux magasins.
 exception-last-one-twice = Le dernier exemplaire de { $description } (article { $item }) a été vendu deux fois : ticket { $first } et ticket { $second }. Le stock est négatif. Recomptez-le.
 exception-price-conflict = { $description } (article { $item }) : le siège a envoyé le prix de { $theirs }, et { $by } avait fixé { $ours } ici.
+exception-rate-conflict = { $name } : le siège a envoyé le taux de { $theirs }, et { $by } avait fixé { $ours } ici.
 exception-record-conflict = le siège a envoyé une modification, et { $by } en avait fait une ici.
 exception-last-manager-stays = Le siège, ou des modifications faites à différentes caisses, ont retiré tous les directeurs. L'employé { $employee } reste directeur jusqu'à ce qu'une autre personne le devienne.
 exception-ours-stays = La version du magasin reste en vigueur.

@@ -47,6 +47,16 @@ impl Conflict {
                 .note()
                 .followed_by(self.outcome());
             }
+            (Record::Tax(theirs), Record::Tax(ours)) if theirs.rate != ours.rate => {
+                return exception::RateConflict {
+                    name: &theirs.name,
+                    theirs: theirs.rate,
+                    ours: ours.rate,
+                    by,
+                }
+                .note()
+                .followed_by(self.outcome());
+            }
             (Record::Tax(tax), _) => record::Tax { name: &tax.name }.note(),
             (Record::Department(one), _) => record::Department { name: &one.name }.note(),
             (Record::Employee(one), _) => record::Employee {
