@@ -114,6 +114,12 @@ impl<'a> Contest<'a> {
         });
         contests.collect()
     }
+
+    /// Returns whether the store's value was meant to overrule `change`, which had been published but not received.
+    pub fn is_foreseen(&self, change: &RecordChange) -> bool {
+        let published = change.published.as_ref();
+        self.own.publication == u64::MAX && published.is_some_and(|it| it.slot.ms <= self.own.ms)
+    }
 }
 
 impl StoreView<'_> {

@@ -359,7 +359,11 @@ impl Rules<'_> {
             let mut new = old.as_ref().unwrap_or(&change.record).clone();
 
             let old_codes = codes_revision(&history);
-            let contests = Contest::find(change, &new, &history, &settings);
+            let mut contests = Contest::find(change, &new, &history, &settings);
+            if is_first_publication && matches!(new, Record::Tax(_)) {
+                // The manager has agreed that the store keeps its taxes when it joins.
+                contests.retain(|it| !it.is_foreseen(change));
+            }
             history.add(&mut new, set, change, &settings);
             if let ChangeSource::Publication { number, .. } | ChangeSource::Announced { number } =
                 source

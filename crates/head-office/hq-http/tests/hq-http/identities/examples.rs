@@ -2048,3 +2048,13 @@ async fn a_withdrawal_says_how_to_separate_the_goods_that_an_adoption_has_merged
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_store_is_not_asked_again_about_the_tax_that_it_has_kept_on_joining() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+
+        assert_eq!(run.shops[0].exceptions(), "");
+    })
+    .await;
+}
