@@ -412,6 +412,7 @@ impl<R: Read> Import<R> {
     /// [`Import::with_taxes`].
     pub fn for_several_stores(mut self) -> Self {
         self.merger.default_tax = Some(crate::TaxId::STANDARD.to_owned());
+        self.merger.is_for_chain = true;
         self
     }
 

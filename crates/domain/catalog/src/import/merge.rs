@@ -108,6 +108,8 @@ pub struct Merger {
     new_in_a_row: u32,
     /// Whether each store may have taxes that `taxes` lacks.
     has_unknown_taxes: bool,
+    /// Whether the rows are head office's, which does not know the law in each store.
+    pub(super) is_for_chain: bool,
     pub(super) omissions: Vec<(u64, String)>,
     /// The columns whose cells the current row does without.
     dropped: BTreeSet<String>,
@@ -141,9 +143,17 @@ impl Merger {
         let mut merger = Merger::new(taxes);
         merger.default_tax = Some(crate::TaxId::STANDARD.to_owned());
         merger.has_unknown_taxes = true;
+        merger.is_for_chain = true;
         merger.is_lenient = true;
         merger.seen.allows_repeats = true;
         merger
+    }
+
+    /// Lets a name or a rate also mean a tax from another store, if the rows are for a store that has received it.
+    #[must_use]
+    pub fn for_one_store(mut self, is_one_store: bool) -> Merger {
+        self.is_for_chain = !is_one_store;
+        self
     }
 
     /// Summarizes the changes made by the rows so far.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use admin::AdminState;
 use catalog::{
     Department, DepartmentId, Employee, EmployeeId, FilePart, ImportKind, Item, ItemCode, ItemId,
     LayerWrite, Merger, PromotionRecord, Record, RecordId, RecordKey, RecordSection, RecordWrite,
@@ -284,7 +285,8 @@ impl FileWrites {
             .enumerate()
             .sorted_by_key(|(_, part)| order(part));
         for (_, same) in &sorted.chunk_by(|(_, part)| order(part)) {
-            let mut merger = Merger::for_publication(taxes.clone());
+            let mut merger =
+                Merger::for_publication(taxes.clone()).for_one_store(state.is_one_store());
             for (place, part) in same {
                 read.parts[place] = match part {
                     FilePart::Row(row)

@@ -69,7 +69,7 @@ impl Merger {
             match parse_tax(piece) {
                 Some(part) => taxes.push(part),
                 None if pieces.len() > 1 => {
-                    taxes.extend(parts_of(self.find_by_name(&slugify(piece))?))
+                    taxes.extend(parts_of(self.find_by_name(&slugify(piece), None)?))
                 }
                 None => return None,
             }
@@ -101,9 +101,20 @@ impl Merger {
         changed.filter(is_listed).collect()
     }
 
-    /// Finds a category by id, or else by name.
-    fn find_by_name(&self, name: &str) -> Option<&TaxCategory> {
-        let by_name = || self.taxes.iter().find(|tax| slugify(&tax.name) == name);
+    /// Returns the taxes that a name or a rate may mean. One store's tax must not reach the others that way, because
+    /// each of them may have its own with that name or rate.
+    fn nameable_taxes<'a>(&'a self, kept: Option<&TaxId>) -> impl Iterator<Item = &'a TaxCategory> {
+        self.taxes.iter().filter(move |tax| {
+            !self.is_for_chain || tax.id.at_home().is_none() || Some(&tax.id) == kept
+        })
+    }
+
+    /// Finds a category by id, or else by name. `kept` is the tax that the row's item has.
+    fn find_by_name(&self, name: &str, kept: Option<&TaxId>) -> Option<&TaxCategory> {
+        let by_name = || {
+            self.nameable_taxes(kept)
+                .find(|tax| slugify(&tax.name) == name)
+        };
         self.taxes
             .iter()
             .find(|tax| tax.id.0 == name)
@@ -137,8 +148,9 @@ impl Merger {
         let parts = listed
             .filter(|taxes| self.is_by_authority(patch, taxes))
             .unwrap_or_default();
+        let kept = old.map(|old| &old.tax);
         let named = self
-            .find_by_name(&name)
+            .find_by_name(&name, kept)
             .filter(|tax| tax.id.0 == name || rate.is_none());
         let stated = inclusion_from_name(&name);
         let included = stated.unwrap_or_else(|| self.includes_tax(patch));
@@ -152,7 +164,7 @@ impl Merger {
         };
         // The item's current category is preferred, then the standard category, and then any category that is
         // not split among authorities.
-        let same_rate = self.taxes.iter().filter(fits).max_by_key(|tax| {
+        let same_rate = self.nameable_taxes(kept).filter(fits).max_by_key(|tax| {
             (
                 Some(&tax.id.0) == current.as_ref(),
                 tax.id.0 == STANDARD,

@@ -2058,3 +2058,33 @@ async fn a_store_is_not_asked_again_about_the_tax_that_it_has_kept_on_joining() 
     })
     .await;
 }
+
+/// Lets both stores define `liquor` in their own way, publishes an item with it, and adopts another from the first.
+async fn adopt_beside_a_tax_of_each_store(run: &mut Run) -> (String, String) {
+    for (shop, tax) in run.shops.iter_mut().zip(["Liquor,12", "Alcohol tax,10"]) {
+        shop.import(&format!("tax_id,name,rate\nliquor,{tax}"), run.now_ms);
+    }
+    run.shops[0].import(&format!("{HEADER},tax\n7,Thing 5,5.00,,liquor"), run.now_ms);
+    let item = run.start_with("8,Thing 6,1.00,").await;
+
+    let file = format!("{HEADER},tax\n9,Thing 7,20.00,,liquor");
+    run.publish(file.clone()).await.unwrap();
+    run.adopt(0, item.clone()).await;
+    run.sync_all().await;
+
+    let sent = run.shops[1].scan(&item.id.exact_code()).unwrap().tax;
+    (file, sent.0)
+}
+
+#[tokio::test]
+async fn a_file_never_means_one_stores_tax_by_its_name() {
+    with_chain(0, async |run| {
+        let (file, _) = adopt_beside_a_tax_of_each_store(run).await;
+
+        run.publish(file).await;
+        run.sync_all().await;
+
+        assert_eq!(terms_in(&run.shops[1], "Thing 7").0, "Alcohol tax");
+    })
+    .await;
+}
