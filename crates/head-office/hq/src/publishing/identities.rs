@@ -184,7 +184,22 @@ fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Vec<Note> {
         };
         Some(question.note())
     });
-    questions.collect()
+    let mut questions = questions.collect_vec();
+
+    // A tax that has come along earlier can also be chosen for another item.
+    for (id, name) in named_taxes(change, state) {
+        if id.at_home().is_some()
+            && let Some(tax) = state.tax(&id)
+        {
+            let question = i18n::admin::BringsTax {
+                name,
+                tax: &tax.name,
+                rate: tax.rate,
+            };
+            questions.push(question.note());
+        }
+    }
+    distinct(questions).collect()
 }
 
 /// Asks about writes that are enough to create a store's item in other stores, but leave out some of its terms.

@@ -2088,3 +2088,19 @@ async fn a_file_never_means_one_stores_tax_by_its_name() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn giving_another_item_one_stores_tax_is_questioned() {
+    with_chain(0, async |run| {
+        let (_, sent) = adopt_beside_a_tax_of_each_store(run).await;
+
+        run.publish(format!("item_id,tax\n9,{sent}")).await;
+
+        assert!(
+            run.questions.contains("every store that lacks"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
