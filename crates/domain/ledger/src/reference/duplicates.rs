@@ -125,8 +125,14 @@ impl StoreView<'_> {
             };
 
             let is_foreign = id.is_from_a_store();
-            let arrival = self.record_history(&Record::Item(item))?.arrival();
-            let rank = (is_foreign && current.archived, arrival, is_foreign);
+            let history = self.record_history(&Record::Item(item))?;
+            let is_off_sale = is_foreign && current.archived;
+            let rank = (
+                is_off_sale,
+                history.arrival(),
+                is_foreign,
+                history.adoption(),
+            );
             ranked.push((rank, is_foreign.then_some(current.id)));
         }
 

@@ -374,6 +374,12 @@ impl Rules<'_> {
                         if old.archived && !new.archived && new.id.is_from_a_store()
                 );
                 history.note_publication(number, brings_back);
+
+                if let (Record::Item(item), Some(published)) = (&new, &change.published)
+                    && item.id.is_from_a_store()
+                {
+                    history.note_adoption(published.slot.origin);
+                }
             }
 
             // The conflicts of a repeated write were reported when it first arrived.

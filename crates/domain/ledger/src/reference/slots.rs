@@ -127,6 +127,10 @@ pub(crate) struct RecordHistory {
     /// The publication that has brought the record to the store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     arrival: Option<u64>,
+    /// For a store's item that head office has adopted, the publication that first did so. A new store gets all of
+    /// them in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    adoption: Option<u64>,
 }
 
 impl RecordHistory {
@@ -144,6 +148,15 @@ impl RecordHistory {
             Some(first) if !brings_back => Some(first.min(number)),
             _ => Some(number),
         };
+    }
+
+    pub fn adoption(&self) -> Option<u64> {
+        self.adoption
+    }
+
+    /// Records that the publication `origin` has a write to a store's item.
+    pub fn note_adoption(&mut self, origin: u64) {
+        self.adoption = Some(self.adoption.map_or(origin, |first| first.min(origin)));
     }
 
     pub fn has_published(&self) -> bool {

@@ -2104,3 +2104,29 @@ async fn giving_another_item_one_stores_tax_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn in_a_new_store_a_number_sells_the_item_that_was_adopted_first() {
+    with_chain(0, async |run| {
+        run.shops[1].import(&format!("{HEADER}\n7,Thing 6,3.00,"), run.now_ms);
+        let first = run.start_with("7,Thing 5,2.00,").await;
+        let second = run.shops[1].items().remove(0);
+        run.adopt(0, first.clone()).await;
+        run.adopt(1, second).await;
+
+        let mut new = Shop::open(9);
+        new.enroll(&run.hq, run.now_ms).await;
+        new.sync(&run.hq, run.now_ms).await;
+
+        assert_eq!(new.scan("7").unwrap().id, first.id);
+
+        let renamed = format!(
+            "item_id,description\n{},Thing 5 large",
+            first.id.exact_code()
+        );
+        run.publish(renamed).await.unwrap();
+        new.sync(&run.hq, run.now_ms).await;
+        assert_eq!(new.scan("7").unwrap().id, first.id);
+    })
+    .await;
+}
