@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{
     BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, ItemPhoto, Layer,
     PromotionRecord, Recall, Record, RecordId, RecordKey, RecordKind, RecordSection, Reference,
-    Role, Settings, TaxCategory,
+    Role, Settings, TaxCategory, TaxId,
 };
 use i18n::exception;
+use model::LocalTime;
 use money::UnitPrice;
 
 use super::duplicates::{Counterpart, SHARED_CODE_PREFIX};
@@ -20,11 +21,15 @@ use crate::reference::conflicts::{Conflict, Contest};
 use crate::reference::slots::{RecordHistory, Writer};
 use crate::state::store::{SETTINGS_KEY, decode};
 use crate::{
-    ChangeSet, ChangeSource, ExceptionKind, RecordChange, Result, Revision, Rows, StoreView, Table,
+    ChangeSet, ChangeSource, ExceptionKind, RecordChange, Result, Revision, Rows, Settlement,
+    StoreView, Table,
 };
 
 /// The key of the manager who was removed last, with the id of the change set that removed them.
 pub(crate) const REMOVED_MANAGER_KEY: &[u8] = b"removed-manager";
+
+/// Starts the key of each tax that the store lacks. Its row has the number of the exception about it.
+const NEEDED_TAX_PREFIX: &[u8] = b"needed-tax/";
 
 /// The items that claim a code, in ascending order of revision. The last one holds the code.
 pub(super) type Claims = Vec<(Revision, ItemId)>;
@@ -488,12 +493,7 @@ impl Rules<'_> {
             }
         }
 
-        for (tax, name) in &needed_taxes {
-            if !tax.is_untaxed() && !self.view().has_row(Table::Tax, &tax.0)? {
-                notices.insert(0, exception::TaxNeeded { name, tax }.note());
-            }
-        }
-
+        self.report_needed_taxes(&needed_taxes, &new_taxes, set)?;
         if let Some(message) = summarize(notices.into_iter()) {
             self.raise_for_store(ExceptionKind::CodeMoved, message)?;
         }
@@ -502,6 +502,40 @@ impl Rules<'_> {
             head.items += new_items + failpoints::noise("unordered-map-in-apply")
         })?;
         Ok(conflicts)
+    }
+
+    /// Raises one exception for each tax that items name but the store lacks, and settles those of the `added` taxes.
+    fn report_needed_taxes(
+        &mut self,
+        named: &BTreeMap<TaxId, String>,
+        added: &BTreeSet<TaxId>,
+        set: Revision,
+    ) -> Result<()> {
+        let key = |tax: &TaxId| [NEEDED_TAX_PREFIX, tax.0.as_bytes()].concat();
+
+        for tax in added {
+            if let Some(number) = self.view().row(Table::Meta, key(tax))? {
+                let settlement = Settlement::by_rule(LocalTime::utc(set.ms), "The tax was added.");
+                self.record_settlement(number, &settlement)?;
+                self.remove_row(Table::Meta, key(tax))?;
+            }
+        }
+
+        for (tax, name) in named {
+            let store = self.view();
+            let is_reported = match store.row(Table::Meta, key(tax))? {
+                Some(number) => store.is_exception_open(number)?,
+                None => false,
+            };
+            if is_reported || tax.is_untaxed() || store.has_row(Table::Tax, &tax.0)? {
+                continue;
+            }
+
+            let message = exception::TaxNeeded { name, tax }.note();
+            let number = self.raise_exception(ExceptionKind::CodeMoved, None, None, message)?;
+            self.put_row(Table::Meta, key(tax), &number)?;
+        }
+        Ok(())
     }
 
     /// Resolves every published record again, after the conflict rules have changed.

@@ -177,8 +177,9 @@ impl Shop {
     }
 
     fn exceptions(&self) -> String {
-        let open = self.view().named_exceptions().unwrap();
-        open.iter().map(|it| it.message.to_string()).collect()
+        let all = self.view().named_exceptions().unwrap();
+        let open = all.iter().filter(|it| it.settled.is_none());
+        open.map(|it| it.message.to_string()).collect()
     }
 
     async fn next_publication(&self, hq: &HeadOffice, now_ms: u64) -> Option<(u64, HqPublication)> {

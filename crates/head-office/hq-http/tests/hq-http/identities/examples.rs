@@ -1067,6 +1067,9 @@ async fn a_tax_that_was_sent_for_some_goods_never_becomes_a_stores_general_one()
         }
         assert_eq!(shop.scan("9").unwrap().tax.0, "standard");
         assert!(shop.exceptions().contains("Thing 5 cannot be sold"));
+
+        shop.edit(Edit::new("owner", vec![sales_tax(5)]), run.now_ms);
+        assert!(!shop.exceptions().contains("cannot be sold"));
     })
     .await;
 }
