@@ -417,7 +417,8 @@ fn review_unreached_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Opt
 
             // A store uses its own version of a tax that came with an item, and otherwise the one that was sent.
             let is_charged = |sent: &TaxCategory| sent.own_version(&taxes).is_none();
-            let sent = taxes.iter().find(|it| new.stands_for(it) && is_charged(it));
+            let has_id = |sent: &TaxCategory| sent.id.at_home().as_ref() == Some(&new.id);
+            let sent = taxes.iter().find(|it| has_id(it) && is_charged(it));
             let in_use = new.own_version(&taxes).or(sent);
 
             let other = other.or(in_use.cloned());

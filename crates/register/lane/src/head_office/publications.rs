@@ -342,11 +342,9 @@ impl OwnTaxes {
             return tax.id.clone();
         }
 
-        match self
-            .all
-            .iter()
-            .find(|tax| catalog::slugify(&tax.name) == published.0)
-        {
+        // Another store's tax may have the name, but this store has never chosen its rate.
+        let mut own = self.all.iter().filter(|tax| tax.id.at_home().is_none());
+        match own.find(|tax| catalog::slugify(&tax.name) == published.0) {
             Some(tax) => tax.id.clone(),
             None if published.0 == TaxId::STANDARD => {
                 self.usual.as_ref().unwrap_or(published).clone()

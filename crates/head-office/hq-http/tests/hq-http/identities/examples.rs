@@ -2133,3 +2133,27 @@ async fn in_a_new_store_a_number_sells_the_item_that_was_adopted_first() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_new_store_enters_its_own_rate_although_another_stores_tax_has_the_name() {
+    with_chain(0, async |run| {
+        adopt_beside_a_tax_of_each_store(run).await;
+        let mut new = Shop::open(9);
+        new.enroll(&run.hq, run.now_ms).await;
+        new.sync(&run.hq, run.now_ms).await;
+
+        let file = rows("tax_id,name,rate\nliquor,Wine and spirits,5");
+        let mut request = PublishRequest::of_files("Ada", file);
+        request.scopes = vec![hq::PublishScope::Store(new.id())];
+        run.submit(request).await.unwrap();
+        new.sync(&run.hq, run.now_ms).await;
+
+        assert_eq!(terms_in(&new, "Thing 7").0, "Wine and spirits");
+        assert!(
+            run.questions.contains("keep another tax"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
