@@ -96,6 +96,7 @@ fn clash(own: &Record, new: &Record) -> Option<[String; 2]> {
         {
             [own, new].map(|it| it.name())
         }
+        (Record::Employee(own), Record::Employee(new)) => [own, new].map(|it| it.name.clone()),
         (Record::Tax(own), Record::Tax(new)) if own.is_other_tax(new) => {
             [own, new].map(|it| format!("{} ({})", it.name, it.rate))
         }
@@ -104,7 +105,20 @@ fn clash(own: &Record, new: &Record) -> Option<[String; 2]> {
     (fold_text(&names[0]) != fold_text(&names[1])).then_some(names)
 }
 
-/// Asks about new records under an id that a store uses for something else.
+/// Returns whether a change gives one of the chain's own numbers to an item or a person that the scope does not have yet.
+fn claims_number(record: &Record, state: &ScopeState<'_>) -> bool {
+    let (section, id) = record.key();
+    let is_numbered = matches!(section, RecordSection::Items | RecordSection::Employees);
+
+    is_numbered
+        && catalog::number_in(&id) == id
+        && state
+            .find(section, &id)
+            .is_none_or(|old| clash(&old, record).is_some())
+}
+
+/// Asks about new records under an id that a store uses for something else, whether it has created that itself or head
+/// office has sent it.
 fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Option<Note>> {
     let keys = records.iter().filter_map(|record| match record {
         Record::Item(item) if !item.id.is_from_a_store() => Some(record.key()),
@@ -112,8 +126,13 @@ fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Opti
         Record::Tax(_) if state.stores.len() > 1 => Some(record.key()),
         _ => None,
     });
-    let versions =
+    let mut versions =
         state.versions_in_stores(keys.filter(|(section, id)| !state.is_published(*section, id)))?;
+
+    let claimed = records.iter().filter(|it| claims_number(it, state));
+    for record in state.created_in_other_scopes(claimed.map(|it| it.key()))? {
+        versions.entry(record.key()).or_default().push(record);
+    }
 
     let mut reused = Vec::new();
     for new in records {

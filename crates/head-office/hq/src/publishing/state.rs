@@ -412,6 +412,20 @@ impl<'a> ScopeState<'a> {
         Ok(versions)
     }
 
+    /// Returns each record as head office has created it for a scope other than this one.
+    pub fn created_in_other_scopes(
+        &self,
+        keys: impl Iterator<Item = RecordKey>,
+    ) -> Result<Vec<Record>> {
+        let own = self.lineage.iter().rfind(|it| !it.is_empty());
+        let keys = keys.map(indexable_key).collect_vec();
+        let writes = slots::standing(self.tx, &keys)?.into_values().flatten();
+
+        let others =
+            writes.filter(|it| it.is_set() && Some(&String::from(it.scope.clone())) != own);
+        Ok(others.filter_map(|it| it.record.apply(None)).collect())
+    }
+
     /// Returns the records of one of the scope's stores, including its own.
     pub fn of_store(&self, store: StoreId) -> Result<ScopeState<'a>> {
         ScopeState::load(self.tx, &PublishScope::Store(store), self.now_ms)

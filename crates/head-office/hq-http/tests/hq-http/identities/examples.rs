@@ -2157,3 +2157,34 @@ async fn a_new_store_enters_its_own_rate_although_another_stores_tax_has_the_nam
     })
     .await;
 }
+
+#[tokio::test]
+async fn one_number_for_different_things_in_any_two_scopes_is_questioned() {
+    let items = ["Thing 5,9.00,", "Thing 6,9.00,"].map(|row| format!("{HEADER}\n70,{row}"));
+    let staff = ["Kim,cashier,2759", "Nia,cashier,3817"]
+        .map(|row| format!("employee_id,name,role,pin\n70,{row}"));
+    let stores = [None, Some(0), Some(1)];
+
+    for files in [items, staff] {
+        for (first, second) in itertools::iproduct!(stores, stores).filter(|it| it.0 != it.1) {
+            with_chain(0, async |run| {
+                run.start_with("7,Thing 7,1.00,").await;
+
+                for (file, store) in files.iter().zip([first, second]) {
+                    let mut request = PublishRequest::of_files("Ada", rows(file));
+                    if let Some(store) = store {
+                        request.scopes = vec![hq::PublishScope::Store(run.shops[store].id())];
+                    }
+                    run.submit(request).await;
+                }
+
+                let asked = &run.questions;
+                assert!(
+                    asked.contains("Choose another number"),
+                    "{first:?}, {second:?}: {asked}"
+                );
+            })
+            .await;
+        }
+    }
+}
