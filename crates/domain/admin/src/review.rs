@@ -476,7 +476,8 @@ pub fn merge_effects<'a>(
     notes
 }
 
-/// Asks about a file that gives an employee's number to somebody else, who would share their PIN and their history.
+/// Asks about a file that gives an employee's number to somebody else, who would share their history, and their PIN or
+/// their place.
 pub(crate) fn review_renamed_staff(change: &Change, state: &dyn AdminState) -> Option<Question> {
     change.records.iter().find_map(|record| {
         let Record::Employee(new) = record else {
@@ -486,17 +487,26 @@ pub(crate) fn review_renamed_staff(change: &Change, state: &dyn AdminState) -> O
 
         let [old_name, name] = [&old, new].map(|it| catalog::fold_text(&it.name));
         let is_same_person = old_name.split_whitespace().next() == name.split_whitespace().next();
-        let keeps_access =
-            old.pin_hash == new.pin_hash && old.pin_hash != crate::NO_PIN && !new.left;
-        (keeps_access && !is_same_person).then(|| {
-            Question(
+        if is_same_person || old.pin_hash == crate::NO_PIN || new.left {
+            return None;
+        }
+
+        let [old_name, name] = [&old.name, &new.name];
+        if old.pin_hash == new.pin_hash {
+            Some(Question(
                 admin::RenamedEmployee {
-                    old: &old.name,
-                    new: &new.name,
+                    old: old_name,
+                    new: name,
                 }
                 .note(),
-            )
-        })
+            ))
+        } else {
+            let question = admin::ReplacedEmployee {
+                old: old_name,
+                new: name,
+            };
+            (!old.left).then(|| Question(question.note()))
+        }
     })
 }
 

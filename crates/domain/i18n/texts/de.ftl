@@ -1181,6 +1181,7 @@ admin-regrouped-rules = Artikel, die eine andere Abteilung oder andere Merkmale 
 admin-regrouped-promotion = { $name } erhält eine andere Abteilung, Marke oder andere Merkmale. „{ $offer }“ gilt dann für diesen und ähnliche Artikel nicht mehr oder erstmals.
 admin-same-delivery = Dieselben Artikel und Mengen wurden bereits eingebucht: { $name }, { $day }. Der Abschluss bucht sie ein zweites Mal ein.
 admin-renamed-employee = { $old } wird zu { $new } und kann sich weiter mit derselben PIN anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
+admin-replaced-employee = { $old } wird zu { $new } und kann sich mit der alten PIN nicht mehr anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
 admin-moved-terms = Artikel, deren Steuer, Mindestalter oder EBT-Einstellung sich mit der Kategorie ändert: { $count }. Zum Beispiel wechselt { $name } von { $old } zu { $new }.
 admin-guessed-tax = Die Datei nennt für einige neue Artikel ({ $count }) keine Ihrer Steuern, daher erhalten sie { $name }. Falls das falsch ist, ergänzen Sie eine Spalte für die Steuer oder geben Sie zuerst der Warengruppe eine.
 admin-replaces-own-values = Preise, Steuern, Mindestalter oder Pfandbeträge, die Filialen selbst gewählt haben und die ersetzt werden: { $count }. Zum Beispiel ändert sich in { $store } { $name } von { $old } zu { $new }. Um eine Filiale auszunehmen, veröffentlichen Sie nur für die anderen.

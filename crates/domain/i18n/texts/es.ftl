@@ -1181,6 +1181,7 @@ admin-regrouped-rules = Artículos que reciben otro departamento o atributos, y 
 admin-regrouped-promotion = { $name } recibe otro departamento, marca o atributos, por lo que «{ $offer }» deja de aplicarse o empieza a aplicarse a este artículo y a otros parecidos.
 admin-same-delivery = Los mismos artículos y cantidades ya se añadieron a las existencias: { $name }, { $day }. Al finalizar se añaden por segunda vez.
 admin-renamed-employee = { $old } pasa a ser { $new } y puede seguir entrando con el mismo PIN. Si son dos personas, asigne otro número a { $new }.
+admin-replaced-employee = { $old } pasa a ser { $new } y ya no puede entrar con el PIN anterior. Si son dos personas, asigne otro número a { $new }.
 admin-moved-terms = Artículos cuyo impuesto, edad mínima o ajuste de EBT cambia con su categoría: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }.
 admin-guessed-tax = El archivo no indica qué impuesto se aplica a algunos artículos nuevos ({ $count }), así que reciben { $name }. Si no es correcto, añada una columna para el impuesto o asigne antes uno a su sección.
 admin-replaces-own-values = Precios, impuestos, edades mínimas o depósitos que eligieron las tiendas y que se sustituyen: { $count }. Por ejemplo, en { $store }, { $name } pasa de { $old } a { $new }. Para excluir una tienda, publique solo para las demás.

@@ -1181,6 +1181,7 @@ admin-regrouped-rules = Articles qui changent de rayon ou d’attributs, et donc
 admin-regrouped-promotion = { $name } change de rayon, de marque ou d’attributs : « { $offer } » cesse ou commence de s’appliquer à cet article et à ceux qui lui ressemblent.
 admin-same-delivery = Les mêmes articles et quantités ont déjà été ajoutés au stock : { $name }, { $day }. Terminer les ajoute une seconde fois.
 admin-renamed-employee = { $old } devient { $new } et peut toujours se connecter avec le même code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
+admin-replaced-employee = { $old } devient { $new } et ne peut plus se connecter avec l’ancien code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
 admin-moved-terms = Articles dont la taxe, l’âge minimum ou le réglage EBT change avec leur catégorie : { $count }. Par exemple, { $name } passe de { $old } à { $new }.
 admin-guessed-tax = Le fichier n’indique pas quelle taxe s’applique à certains nouveaux articles ({ $count }), qui reçoivent donc { $name }. Si c’est faux, ajoutez une colonne pour la taxe, ou attribuez-en d’abord une à leur rayon.
 admin-replaces-own-values = Prix, taxes, âges minimums ou consignes choisis par des magasins et qui seront remplacés : { $count }. Par exemple, à { $store }, { $name } passe de { $old } à { $new }. Pour épargner un magasin, publiez seulement pour les autres.

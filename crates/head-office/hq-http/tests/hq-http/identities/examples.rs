@@ -2188,3 +2188,22 @@ async fn one_number_for_different_things_in_any_two_scopes_is_questioned() {
         }
     }
 }
+
+#[tokio::test]
+async fn giving_an_employees_number_to_somebody_else_is_questioned() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 7,1.00,").await;
+
+        for row in ["Kim,cashier,2759", "Nia,cashier,3817"] {
+            run.publish(format!("employee_id,name,role,pin\n70,{row}"))
+                .await;
+        }
+
+        assert!(
+            run.questions.contains("Kim becomes Nia"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
