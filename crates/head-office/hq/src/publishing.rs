@@ -196,7 +196,12 @@ impl PublishRequest {
     }
 
     /// Decides the request. `stamp` has the number and the time that its publication would get.
-    fn plan(&self, tx: &Tx<'_>, mut stamp: LayerWrite) -> Result<(PublishPlan, PublishOutcome)> {
+    fn plan(
+        &self,
+        tx: &Tx<'_>,
+        customers: &PublishedCustomers,
+        mut stamp: LayerWrite,
+    ) -> Result<(PublishPlan, PublishOutcome)> {
         for scope in &self.scopes {
             authorize(tx, &self.actor, Permit::Edit, scope)?;
         }
@@ -207,6 +212,8 @@ impl PublishRequest {
         for store in &stores {
             plan.preview.stores.add(&store.name);
         }
+
+        plan.questions.extend(customers.review(tx, &self.actor)?);
 
         let has_passed = |store: &&ScopeStore| stamp.in_zone(&store.time_zone).ms <= stamp.at_ms;
         if stamp.starts.is_some()
@@ -311,7 +318,7 @@ impl PublishRequest {
             return Ok(outcome);
         }
 
-        let (plan, mut outcome) = self.plan(tx, lock.stamp(now_ms))?;
+        let (plan, mut outcome) = self.plan(tx, customers, lock.stamp(now_ms))?;
         outcome.draft = drafts::hold(tx, self, &plan, customers.count(), now_ms)?;
         if outcome.draft.is_none() {
             customers.publish(tx, self, &mut outcome, now_ms)?;
@@ -386,7 +393,7 @@ impl HeadOffice {
                     at_ms: now_ms,
                     ..LayerWrite::default()
                 };
-                let (_, mut outcome) = request.plan(tx, stamp)?;
+                let (_, mut outcome) = request.plan(tx, &customers, stamp)?;
                 customers.publish(tx, &request, &mut outcome, now_ms)?;
                 Ok(outcome)
             })

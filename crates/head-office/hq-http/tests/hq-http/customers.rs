@@ -415,3 +415,16 @@ async fn a_row_that_fits_the_customers_of_several_stores_changes_none() {
 
     assert_eq!(response["rows"][0]["outcome"], "rejected");
 }
+
+#[tokio::test]
+async fn a_new_customer_with_the_number_of_a_stores_card_is_questioned() {
+    let office = TestHq::open().await;
+    let shop = Shop::enroll(&office, 1).await;
+    let own: catalog::CustomerId = shop.0.tag().id("501");
+    shop.add(&own.0, "Al King").await;
+
+    let rows = json!([{ "customer_id": "501", "name": "Zed New" }]);
+    let refused = office.operator().put::<Value>("/v1/customers", &rows).await;
+
+    assert_status(refused, 409);
+}

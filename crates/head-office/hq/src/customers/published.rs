@@ -92,6 +92,7 @@ fn identify(tx: &Tx<'_>, row: &CustomerRow) -> Result<Vec<CustomerId>> {
 }
 
 /// The customers that were taken out of a request.
+#[derive(Default)]
 pub(crate) struct PublishedCustomers(Vec<CustomerRow>);
 
 impl PublishedCustomers {
@@ -130,6 +131,35 @@ impl PublishedCustomers {
 
     pub fn count(&self) -> usize {
         self.0.len()
+    }
+
+    /// Asks about new customers whose numbers are on cards that a store has issued to other people. Other stores would
+    /// take those cards for the new customers'.
+    pub fn review(&self, tx: &Tx<'_>, actor: &admin::Actor) -> Result<Option<admin::Question>> {
+        if self.0.is_empty() {
+            return Ok(None);
+        }
+        crate::access::require_access(actor, admin::Permit::CustomerTerms)?;
+
+        let mut taken = Vec::new();
+        for row in self
+            .0
+            .iter()
+            .filter(|it| it.id.is_valid() && !it.id.is_from_a_store())
+        {
+            let is_new = load(tx, &row.id)?.is_none();
+            if is_new
+                && !editing::in_stores(tx, &row.id)?.is_empty()
+                && identify(tx, row)? == [row.id.clone()]
+            {
+                taken.push(&row.id);
+            }
+        }
+
+        Ok(taken.first().map(|number| {
+            let count = taken.len();
+            admin::Question(i18n::admin::CardNumberTaken { count, number }.note())
+        }))
     }
 
     /// Writes the customers unless the request is a dry run, and adds their results to `outcome`.

@@ -170,7 +170,8 @@ impl HeadOffice {
                 request.change.command = AdminCommand::Import(contents(tx, &id)?.0);
                 request.change.starts.clone_from(&draft.starts_at);
 
-                let (plan, mut outcome) = request.plan(tx, lock.stamp(now_ms))?;
+                let customers = crate::customers::PublishedCustomers::default();
+                let (plan, mut outcome) = request.plan(tx, &customers, lock.stamp(now_ms))?;
                 request.commit(&mut lock, plan, Some(&actor), &mut outcome, now_ms)?;
                 draft.state = DraftState::Published(Box::new(outcome));
                 tx.audit(&actor.name, "draft.approve", &id, now_ms)?;
