@@ -1,6 +1,6 @@
 //! Searches and edits the chain's customers on behalf of an operator. The audit log gets only their numbers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{Access, Actor, AdminRefusal, customer_rules};
 use catalog::{Customer, CustomerField, CustomerId, RecordId};
@@ -41,18 +41,36 @@ pub(super) fn with_number(tx: &Tx<'_>, number: &CustomerId) -> Result<CustomerId
         return Ok(number.clone());
     }
 
-    let ids = in_stores(tx, number)?.into_iter();
-    Ok(ids.exactly_one().unwrap_or_else(|_| number.clone()))
+    let in_stores = NumberedInStores::load(tx, [number])?;
+    let only = in_stores.with(number).iter().exactly_one();
+    Ok(only.unwrap_or(number).clone())
 }
 
-/// Returns the customers to whom stores have given a number.
-pub(super) fn in_stores(tx: &Tx<'_>, number: &CustomerId) -> Result<Vec<CustomerId>> {
-    let sql = "SELECT customer FROM customer WHERE customer LIKE $1";
-    let prefix = CustomerId::prefix_for(&number.0);
-    let mut ids = tx.query(sql, params![prefix + "%"], CustomerId)?;
+/// The customers to whom stores have given some numbers.
+pub(super) struct NumberedInStores(BTreeMap<String, Vec<CustomerId>>);
 
-    ids.retain(|id| id.number() == number.0);
-    Ok(ids)
+impl NumberedInStores {
+    /// Reads them in one pass over the directory, because no index finds a prefix in every database.
+    pub fn load<'a>(
+        tx: &Tx<'_>,
+        numbers: impl IntoIterator<Item = &'a CustomerId>,
+    ) -> Result<NumberedInStores> {
+        let wanted = BTreeSet::from_iter(numbers.into_iter().map(|it| it.0.as_str()));
+        let pattern = CustomerId::prefix_for(wanted.iter().exactly_one().unwrap_or(&"%")) + "%";
+
+        let sql = "SELECT customer FROM customer WHERE customer LIKE $1";
+        let mut ids = tx.query(sql, params![pattern], CustomerId)?;
+        ids.retain(|id| wanted.contains(id.number()));
+
+        let numbered = ids
+            .into_iter()
+            .into_group_map_by(|id| id.number().to_owned());
+        Ok(NumberedInStores(numbered.into_iter().collect()))
+    }
+
+    pub fn with(&self, number: &CustomerId) -> &[CustomerId] {
+        self.0.get(&number.0).map_or(&[], Vec::as_slice)
+    }
 }
 
 /// Returns a customer's number, followed by the numbers that were merged into it.

@@ -7,7 +7,8 @@ use admin::AdminCommand;
 use catalog::{CustomerField, CustomerId, FilePart, ImportKind, Record, RecordId, fold_text};
 use ledger::CustomerRecord;
 
-use super::{Directory, editing, load};
+use super::editing::NumberedInStores;
+use super::{Directory, load};
 use crate::sql::{Tx, params};
 use crate::{PublishOutcome, PublishRequest, PublishScope, Result, RowOutcome, bail};
 
@@ -68,9 +69,19 @@ impl CustomerRow {
 
 /// Returns the customer whom a row means. The name decides among people with the same number, so that the chain's list
 /// overwrites nobody who merely has that number too. Returns several if the name does not decide.
-fn identify(tx: &Tx<'_>, row: &CustomerRow) -> Result<Vec<CustomerId>> {
+fn identify(
+    tx: &Tx<'_>,
+    row: &CustomerRow,
+    in_stores: &NumberedInStores,
+) -> Result<Vec<CustomerId>> {
+    let numbered = in_stores.with(&row.id);
     let Some(name) = row.fields.get(&CustomerField::Name) else {
-        return Ok(vec![editing::with_number(tx, &row.id)?]);
+        let is_stores = numbered.len() == 1 && load(tx, &row.id)?.is_none();
+        return Ok(if is_stores {
+            numbered.to_vec()
+        } else {
+            vec![row.id.clone()]
+        });
     };
     let has_name = |id: &CustomerId| -> Result<bool> {
         let known = load(tx, id)?.and_then(|it| it.record.customer());
@@ -78,10 +89,10 @@ fn identify(tx: &Tx<'_>, row: &CustomerRow) -> Result<Vec<CustomerId>> {
     };
 
     let mut named = Vec::new();
-    if row.id.is_valid() && !row.id.is_from_a_store() && !has_name(&row.id)? {
-        for id in editing::in_stores(tx, &row.id)? {
-            if has_name(&id)? {
-                named.push(id);
+    if !numbered.is_empty() && !has_name(&row.id)? {
+        for id in numbered {
+            if has_name(id)? {
+                named.push(id.clone());
             }
         }
     }
@@ -133,6 +144,11 @@ impl PublishedCustomers {
         self.0.len()
     }
 
+    fn numbered_in_stores(&self, tx: &Tx<'_>) -> Result<NumberedInStores> {
+        let numbers = self.0.iter().map(|it| &it.id);
+        NumberedInStores::load(tx, numbers.filter(|it| it.is_valid()))
+    }
+
     /// Asks about new customers whose numbers are on cards that a store has issued to other people. Other stores would
     /// take those cards for the new customers'.
     pub fn review(&self, tx: &Tx<'_>, actor: &admin::Actor) -> Result<Option<admin::Question>> {
@@ -141,17 +157,16 @@ impl PublishedCustomers {
         }
         crate::access::require_access(actor, admin::Permit::CustomerTerms)?;
 
+        let in_stores = self.numbered_in_stores(tx)?;
         let mut taken = Vec::new();
         for row in self
             .0
             .iter()
-            .filter(|it| it.id.is_valid() && !it.id.is_from_a_store())
+            .filter(|it| !in_stores.with(&it.id).is_empty())
         {
-            let is_new = load(tx, &row.id)?.is_none();
-            if is_new
-                && !editing::in_stores(tx, &row.id)?.is_empty()
-                && identify(tx, row)? == [row.id.clone()]
-            {
+            let is_new =
+                row.fields.contains_key(&CustomerField::Name) && load(tx, &row.id)?.is_none();
+            if is_new && identify(tx, row, &in_stores)? == [row.id.clone()] {
                 taken.push(&row.id);
             }
         }
@@ -193,6 +208,7 @@ impl PublishedCustomers {
         outcome: &mut PublishOutcome,
         now_ms: u64,
     ) -> Result<()> {
+        let in_stores = self.numbered_in_stores(tx)?;
         let mut others = std::mem::take(&mut outcome.rows).into_iter();
         let PublishOutcome { rows, preview, .. } = outcome;
         for row in &self.0 {
@@ -201,7 +217,7 @@ impl PublishedCustomers {
                     .by_ref()
                     .take(row.place.map_or(usize::MAX, |place| place - rows.len())),
             );
-            let id = match <[_; 1]>::try_from(identify(tx, row)?) {
+            let id = match <[_; 1]>::try_from(identify(tx, row, &in_stores)?) {
                 Ok([id]) => id,
                 Err(several) => {
                     let ids =
