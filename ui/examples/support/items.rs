@@ -210,6 +210,7 @@ pub fn incoming_transfer() -> model::StockTransfer {
         quantity: money::Quantity::each(12),
         cost: None,
         age_min: None,
+        barcodes: Vec::new(),
     }];
     model::StockTransfer {
         shipped: Some(model::StockTransferStep { at_ms: 0, lines }),

@@ -201,6 +201,7 @@ impl SimCashier {
                 quantity: Quantity::each(5),
                 cost: None,
                 age_min: None,
+                barcodes: Vec::new(),
             }],
         });
         // The depot also tells head office of this shipment, and of one that is still on its way.

@@ -7,10 +7,10 @@
 use std::collections::BTreeMap;
 
 use catalog::Reference;
-use i18n::exception;
+use i18n::{Note, exception};
 use model::{
-    ChainStore, StockBooking, StockTransfer, StockTransferDifference, StockTransferStage, StoreId,
-    format_milli,
+    ChainStore, StockBooking, StockTransfer, StockTransferDifference, StockTransferLine,
+    StockTransferStage, StoreId, format_milli,
 };
 use money::InvalidData;
 use serde::{Deserialize, Serialize};
@@ -93,6 +93,29 @@ impl StoreView<'_> {
     }
 }
 
+/// Points out that a store would sell shipped goods to younger buyers, or could not scan them. An item that it lacks
+/// arrives as the sender has it.
+fn compare_with_sender(line: &StockTransferLine, store: &dyn Reference) -> Vec<Note> {
+    let Some(own) = store.current_item(&line.item) else {
+        return Vec::new();
+    };
+    let name = &own.description;
+
+    let higher_age = line.age_min.filter(|years| own.age_min < Some(*years));
+    let age = higher_age.map(|years| exception::AgeElsewhere { name, years }.note());
+
+    let unknown = line
+        .barcodes
+        .iter()
+        .filter(|code| store.item_by_code(code).is_none());
+    let barcodes = unknown.map(|code| {
+        let code = code.to_printed();
+        exception::BarcodeElsewhere { name, code }.note()
+    });
+
+    age.into_iter().chain(barcodes).collect()
+}
+
 impl Rules<'_> {
     /// Returns this store's id and its record of a transfer, or `None` if the transfer is not this store's.
     fn own_transfer(&self, copy: &StockTransfer) -> Result<Option<(StoreId, TransferRecord)>> {
@@ -135,7 +158,7 @@ impl Rules<'_> {
     }
 
     /// Adds the steps that `partner` has taken, and returns whether any is new. Raises an exception if a new shipment has
-    /// goods that this store would sell to younger buyers than their sender does.
+    /// goods that this store cannot sell as their sender does.
     fn merge_partners_steps(
         &mut self,
         known: &mut StockTransfer,
@@ -149,16 +172,8 @@ impl Rules<'_> {
         }
 
         let store = self.view();
-        let notes = known.shipped_lines().iter().filter_map(|line| {
-            let years = line.age_min?;
-            let own = (&store as &dyn Reference).current_item(&line.item)?;
-            let note = exception::AgeElsewhere {
-                name: &own.description,
-                years,
-            };
-            (own.age_min < Some(years)).then(|| note.note())
-        });
-        let notes = Vec::from_iter(notes);
+        let lines = known.shipped_lines().iter();
+        let notes = Vec::from_iter(lines.flat_map(|line| compare_with_sender(line, &store)));
         store.check_read_errors()?;
 
         if let Some(message) = summarize(notes.into_iter()) {

@@ -54,6 +54,7 @@ fn step(units: i64, cost: Option<UnitCost>) -> Option<StockTransferStep> {
         quantity: Quantity::each(units),
         cost,
         age_min: None,
+        barcodes: Vec::new(),
     }];
     Some(StockTransferStep { at_ms: 1, lines })
 }
@@ -411,6 +412,32 @@ fn the_receiver_hears_once_that_the_sender_asks_for_a_higher_age() {
 
         let expected = (own_age < Some(21)).then_some(ExceptionKind::CodeMoved);
         assert_eq!(open_kinds(&store), Vec::from_iter(expected));
+    }
+}
+
+#[test]
+fn the_receiver_hears_of_a_barcode_that_only_the_sender_has() {
+    let [old, new] =
+        ["036000291452", "012345678905"].map(|it| catalog::ItemCode::parse(it).unwrap());
+
+    for (sent, is_unknown) in [(old.clone(), false), (new, true)] {
+        let (mut store, mut a, _) = two_lanes();
+        let milk = catalog::Item {
+            description: "Milk".to_owned(),
+            codes: vec![old.clone()],
+            ..catalog::Item::blank("milk".into(), Currency::USD)
+        };
+        let edit = Edit::new("owner", vec![catalog::Record::Item(milk)]);
+        store.ingest(&[a.write(change_fact(&store, edit, 1, 1))]);
+
+        let mut transfer = shipment(NORTH, STORE);
+        transfer.shipped.as_mut().unwrap().lines[0].barcodes = vec![sent];
+        store.ingest(&[a.write(news(transfer))]);
+
+        assert_eq!(
+            open_kinds(&store).contains(&ExceptionKind::CodeMoved),
+            is_unknown
+        );
     }
 }
 

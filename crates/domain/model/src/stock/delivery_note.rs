@@ -225,6 +225,7 @@ impl Reader<'_> {
                 quantity,
                 cost: if scaled >= 0 { cost } else { None },
                 age_min: Some(self.number()?).filter(|years| *years > 0),
+                barcodes: Vec::new(),
             })
         });
         let lines = lines.collect::<Option<_>>()?;
@@ -255,6 +256,7 @@ mod tests {
                 None
             },
             age_min: (number % 5 == 0).then_some(21),
+            barcodes: Vec::new(),
         });
         let mut transfer = StockTransfer::new("T-1".to_owned(), store(1, "Köln"), store(2, "Bonn"));
         transfer.shipped = Some(StockTransferStep {

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::ItemId;
+use catalog::{ItemCode, ItemId};
 use money::{InvalidData, MILLI_MAX, Quantity, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -68,6 +68,14 @@ pub struct StockTransferLine {
     /// The minimum age in years at which the sender sells the item. Only shipped lines have one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub age_min: Option<u8>,
+    /// The item's barcodes at the sender, up to [`StockTransferLine::BARCODES_MAX`]. Only shipped lines have any, and a
+    /// delivery note leaves them out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub barcodes: Vec<ItemCode>,
+}
+
+impl StockTransferLine {
+    pub const BARCODES_MAX: usize = 4;
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -253,6 +261,8 @@ impl StockTransfer {
         let is_line = |line: &StockTransferLine| {
             (1..=MILLI_MAX).contains(&line.quantity.milli())
                 && line.cost.is_none_or(UnitCost::is_valid)
+                && line.barcodes.len() <= StockTransferLine::BARCODES_MAX
+                && line.barcodes.iter().all(ItemCode::is_universal)
                 && line.item.0.len() + line.lot.as_ref().map_or(0, String::len) <= TEXT_BYTES_MAX
         };
         let steps = [&self.requested, &self.shipped, &self.received];

@@ -67,8 +67,15 @@ pub(crate) fn decide_numbered(
         .average();
         line.cost = if stage == Shipped { cost } else { None };
 
-        let item = ctx.reference.current_item(&line.item);
-        line.age_min = item.and_then(|it| it.age_min).filter(|_| stage == Shipped);
+        let item = ctx
+            .reference
+            .current_item(&line.item)
+            .filter(|_| stage == Shipped);
+        line.age_min = item.as_ref().and_then(|it| it.age_min);
+
+        let codes = item.into_iter().flat_map(|it| it.codes).rev();
+        let barcodes = codes.filter(catalog::ItemCode::is_universal);
+        line.barcodes = barcodes.take(StockTransferLine::BARCODES_MAX).collect();
     }
 
     let at_ms = ctx.now.unix_ms;
@@ -212,6 +219,7 @@ fn parse_lines(
             quantity: part.quantity,
             cost: None,
             age_min: None,
+            barcodes: Vec::new(),
         }));
     }
 

@@ -451,7 +451,7 @@ fn every_kind_of_expiration_date_is_enforced() {
 }
 
 #[test]
-fn a_shipment_states_the_age_at_which_its_sender_sells_each_item() {
+fn a_shipment_states_the_senders_minimum_age_and_barcodes() {
     for (code, expected) in [("96385074", Some(21)), ("pen", None)] {
         let lane = Lane::after(&format!("in 103 7391 / stock ship {code} x 1 north"));
 
@@ -460,6 +460,10 @@ fn a_shipment_states_the_age_at_which_its_sender_sells_each_item() {
         else {
             panic!("{code} was not shipped");
         };
-        assert_eq!(transfer.shipped_lines()[0].age_min, expected);
+        let line = &transfer.shipped_lines()[0];
+        assert_eq!(line.age_min, expected);
+        if let Ok(barcode @ catalog::ItemCode::Gtin(_)) = catalog::ItemCode::parse(code) {
+            assert!(line.barcodes.contains(&barcode));
+        }
     }
 }

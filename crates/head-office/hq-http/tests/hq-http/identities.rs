@@ -450,6 +450,7 @@ impl Run {
             quantity: Quantity::each(5),
             cost: None,
             age_min: None,
+            barcodes: Vec::new(),
         };
         let transfer = StockTransfer {
             shipped: Some(StockTransferStep {

@@ -205,6 +205,7 @@ async fn add_data(office: &TestHq) {
         quantity: Quantity::each(1),
         cost: UnitCost::parse("0.4321", Currency::USD),
         age_min: None,
+        barcodes: Vec::new(),
     }];
     let transfer = StockTransfer {
         shipped: Some(StockTransferStep { at_ms: 1, lines }),

@@ -48,6 +48,7 @@ fn step(units: i64) -> Option<StockTransferStep> {
         quantity: Quantity::each(units),
         cost: None,
         age_min: None,
+        barcodes: Vec::new(),
     }];
     Some(StockTransferStep { at_ms: 1, lines })
 }

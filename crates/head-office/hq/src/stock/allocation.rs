@@ -189,6 +189,7 @@ fn allocate(
                 quantity: Quantity::from_milli(units * 1000, unit),
                 cost: None,
                 age_min: None,
+                barcodes: Vec::new(),
             });
         }
 

@@ -84,6 +84,7 @@ impl Shop {
             quantity: Quantity::each(10),
             cost: cost("30"),
             age_min: None,
+            barcodes: Vec::new(),
         }];
         let transfers = vec![StockTransfer {
             shipped: Some(StockTransferStep { at_ms: 1, lines }),
