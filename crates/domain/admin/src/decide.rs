@@ -143,6 +143,8 @@ fn try_decide(
         if is_file {
             questions.extend(review::review_renamed_staff(&change, state));
             questions.extend(review::review_ended_terms(&change, state));
+        } else {
+            questions.extend(review::review_reused_item(&change, state));
         }
         if !questions.is_empty() {
             return Ok(Decision::Question(questions));

@@ -510,6 +510,22 @@ pub(crate) fn review_renamed_staff(change: &Change, state: &dyn AdminState) -> O
     })
 }
 
+/// Asks about a form that turns an item into other goods, which would take over its stock and its history.
+pub(crate) fn review_reused_item(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    change.records.iter().find_map(|record| {
+        let Record::Item(new) = record else {
+            return None;
+        };
+        let old = state.item(&new.id).filter(|old| old.is_unrelated_to(new))?;
+
+        let question = admin::ReusedItem {
+            old: &old.description,
+            new: &new.description,
+        };
+        Some(Question(question.note()))
+    })
+}
+
 /// Asks about a file that ends an item's age check or deposit, as a cell that was merely left empty does.
 pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Option<Question> {
     let records = Vec::from_iter(&change.records);

@@ -294,6 +294,15 @@ impl Item {
         self.selling.replaced_by.as_ref().filter(|_| self.archived)
     }
 
+    /// Returns whether both items have barcodes, but share neither one of those nor a word of their names.
+    pub fn is_unrelated_to(&self, other: &Item) -> bool {
+        self.has_barcode()
+            && other.has_barcode()
+            && self.codes.iter().all(|code| !other.codes.contains(code))
+            && fold_text(&self.description) != fold_text(&other.description)
+            && stems(&self.description).is_disjoint(&stems(&other.description))
+    }
+
     /// Returns whether another item is the same goods, so that the two can share their stock. Prices play no part, so
     /// that changing one never merges anything.
     pub fn is_same_goods(&self, other: &Item) -> bool {

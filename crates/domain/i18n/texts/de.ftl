@@ -1183,6 +1183,7 @@ admin-regrouped-promotion = { $name } erhält eine andere Abteilung, Marke oder 
 admin-same-delivery = Dieselben Artikel und Mengen wurden bereits eingebucht: { $name }, { $day }. Der Abschluss bucht sie ein zweites Mal ein.
 admin-renamed-employee = { $old } wird zu { $new } und kann sich weiter mit derselben PIN anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
 admin-replaced-employee = { $old } wird zu { $new } und kann sich mit der alten PIN nicht mehr anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
+admin-reused-item = { $old } wird samt Bestand und Verkäufen zu { $new }. Filialen, die den Artikel geliefert bekommen haben, führen ihn weiter als { $old }. Falls es verschiedene Waren sind, legen Sie stattdessen einen neuen Artikel an.
 admin-card-number-taken = Neue Kunden, deren Nummern eine Filiale schon an andere vergeben hat: { $count }, etwa { $number }. In jeder anderen Filiale würden deren Karten die neuen Kunden auswählen. Geben Sie den neuen andere Nummern, oder schreiben Sie die Namen genau wie die Filiale, falls es dieselben Personen sind.
 admin-moved-terms = Artikel, deren Steuer, Mindestalter oder EBT-Einstellung sich mit der Kategorie ändert: { $count }. Zum Beispiel wechselt { $name } von { $old } zu { $new }.
 admin-guessed-tax = Die Datei nennt für einige neue Artikel ({ $count }) keine Ihrer Steuern, daher erhalten sie { $name }. Falls das falsch ist, ergänzen Sie eine Spalte für die Steuer oder geben Sie zuerst der Warengruppe eine.

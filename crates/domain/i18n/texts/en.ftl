@@ -1214,6 +1214,7 @@ admin-regrouped-promotion = { $name } gets another department, brand or attribut
 admin-same-delivery = The same items and quantities have already been added to stock: { $name }, { $day }. Finishing adds them a second time.
 admin-renamed-employee = { $old } becomes { $new }, and can still sign in with the same PIN. If they are two people, give { $new } another number.
 admin-replaced-employee = { $old } becomes { $new }, and can no longer sign in with the old PIN. If they are two people, give { $new } another number.
+admin-reused-item = { $old } becomes { $new }, with its stock and its sales. Any store that has received it in a shipment keeps it as { $old }. If they are different goods, add a new item instead.
 admin-card-number-taken = New customers whose numbers a store has already given to somebody else: { $count }, such as { $number }. In every other store, those people’s cards would select the new customers. Give the new ones other numbers, or write each name exactly as the store has it if they are the same people.
 admin-moved-terms = Items whose tax, minimum age or EBT setting changes with their category: { $count }. For example, { $name } goes from { $old } to { $new }.
 admin-guessed-tax = The file does not say which of your taxes applies to some new items ({ $count }), so they get { $name }. If that is wrong, add a column for the tax, or give their department one first.

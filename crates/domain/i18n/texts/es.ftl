@@ -1183,6 +1183,7 @@ admin-regrouped-promotion = { $name } recibe otro departamento, marca o atributo
 admin-same-delivery = Los mismos artículos y cantidades ya se añadieron a las existencias: { $name }, { $day }. Al finalizar se añaden por segunda vez.
 admin-renamed-employee = { $old } pasa a ser { $new } y puede seguir entrando con el mismo PIN. Si son dos personas, asigne otro número a { $new }.
 admin-replaced-employee = { $old } pasa a ser { $new } y ya no puede entrar con el PIN anterior. Si son dos personas, asigne otro número a { $new }.
+admin-reused-item = { $old } pasa a ser { $new }, con sus existencias y sus ventas. Las tiendas que lo recibieron en un envío lo conservan como { $old }. Si son productos distintos, añada un artículo nuevo.
 admin-card-number-taken = Clientes nuevos cuyos números una tienda ya dio a otras personas: { $count }, como { $number }. En las demás tiendas, las tarjetas de esas personas seleccionarían a los clientes nuevos. Asigne otros números a los nuevos, o escriba cada nombre tal como lo tiene la tienda si son las mismas personas.
 admin-moved-terms = Artículos cuyo impuesto, edad mínima o ajuste de EBT cambia con su categoría: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }.
 admin-guessed-tax = El archivo no indica qué impuesto se aplica a algunos artículos nuevos ({ $count }), así que reciben { $name }. Si no es correcto, añada una columna para el impuesto o asigne antes uno a su sección.

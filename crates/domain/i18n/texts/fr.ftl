@@ -1183,6 +1183,7 @@ admin-regrouped-promotion = { $name } change de rayon, de marque ou d’attribut
 admin-same-delivery = Les mêmes articles et quantités ont déjà été ajoutés au stock : { $name }, { $day }. Terminer les ajoute une seconde fois.
 admin-renamed-employee = { $old } devient { $new } et peut toujours se connecter avec le même code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
 admin-replaced-employee = { $old } devient { $new } et ne peut plus se connecter avec l’ancien code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
+admin-reused-item = { $old } devient { $new }, avec son stock et ses ventes. Les magasins qui l’ont reçu dans un envoi le gardent comme { $old }. S’il s’agit de produits différents, créez plutôt un nouvel article.
 admin-card-number-taken = Nouveaux clients dont un magasin a déjà donné le numéro à quelqu’un d’autre : { $count }, comme { $number }. Dans tous les autres magasins, les cartes de ces personnes sélectionneraient les nouveaux clients. Donnez d’autres numéros aux nouveaux, ou écrivez chaque nom exactement comme le magasin s’il s’agit des mêmes personnes.
 admin-moved-terms = Articles dont la taxe, l’âge minimum ou le réglage EBT change avec leur catégorie : { $count }. Par exemple, { $name } passe de { $old } à { $new }.
 admin-guessed-tax = Le fichier n’indique pas quelle taxe s’applique à certains nouveaux articles ({ $count }), qui reçoivent donc { $name }. Si c’est faux, ajoutez une colonne pour la taxe, ou attribuez-en d’abord une à leur rayon.

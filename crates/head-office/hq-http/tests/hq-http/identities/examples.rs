@@ -2207,3 +2207,31 @@ async fn giving_an_employees_number_to_somebody_else_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_form_that_turns_an_item_into_other_goods_is_questioned() {
+    for (name, is_questioned) in [("Hand cream", true), ("Thing 0 large", false)] {
+        with_chain(0, async |run| {
+            run.start_with("7,Thing 7,1.00,").await;
+            run.publish(format!("{HEADER}\n9,Thing 0,5.00,{}", BARCODES[0]))
+                .await;
+
+            let mut item = run
+                .hq
+                .item_in_effect(run.shops[0].id(), "9".into(), run.now_ms)
+                .await
+                .unwrap()
+                .unwrap();
+            item.description = name.to_owned();
+            item.codes = vec![ItemCode::parse(BARCODES[1]).unwrap()];
+            run.submit_form(AdminCommand::SaveRecords(vec![Record::Item(item)]))
+                .await;
+
+            assert_eq!(
+                run.questions.contains("add a new item instead"),
+                is_questioned
+            );
+        })
+        .await;
+    }
+}
