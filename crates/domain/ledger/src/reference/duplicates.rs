@@ -17,9 +17,10 @@ use i18n::{Note, exception};
 use itertools::Itertools;
 
 use super::merge::Claims;
+use super::slots::RecordHistory;
 use crate::log::apply::Rules;
 use crate::state::store::decode;
-use crate::{Edit, RecordChange, Result, Rows, StoreView, Table};
+use crate::{ChangeSource, Edit, RecordChange, Result, Rows, StoreView, Table};
 
 /// Starts the key of each barcode or PLU code that several items claim.
 pub(super) const SHARED_CODE_PREFIX: &[u8] = b"shared-code/";
@@ -104,8 +105,46 @@ impl StoreView<'_> {
         Ok(ids)
     }
 
-    /// Implements [`Reference::other_stores_item`]. A number stays with the item that has brought it here, except that
-    /// another store's item gives it up when it goes off sale. The chain's item wins a tie.
+    /// Keeps the part of a record's history that decides what its number sells. `new` is the record after `change`.
+    pub(super) fn note_arrival(
+        &self,
+        history: &mut RecordHistory,
+        new: &Record,
+        change: &RecordChange,
+        source: ChangeSource,
+    ) -> Result<()> {
+        let publication = match source {
+            ChangeSource::Publication { number, .. } | ChangeSource::Announced { number } => {
+                Some(number)
+            }
+            ChangeSource::Store | ChangeSource::Accepted => None,
+        };
+
+        let item = match new {
+            Record::Item(item) if item.id.is_from_a_store() && !self.is_own(&item.id) => item,
+            _ => {
+                if let Some(number) = publication {
+                    history.note_publication(number);
+                }
+                return Ok(());
+            }
+        };
+
+        if let Some(published) = &change.published {
+            history.note_adoption(published.slot.origin);
+        }
+
+        let number = match publication {
+            Some(number) => number,
+            None => self.applied_publications()?.last,
+        };
+        let is_on_sale = !item.archived || item.replacement().is_some();
+        history.note_presence(is_on_sale, number);
+        Ok(())
+    }
+
+    /// Implements [`Reference::other_stores_item`]. A number stays with the item that has brought it here. It passes on
+    /// only to an item that arrives while that one is another store's and off sale. The chain's item wins a tie.
     pub(crate) fn first_foreign_item(&self, number: &str) -> Result<Option<ItemId>> {
         if !self.may_have_stores_item(number) {
             return Ok(None);
@@ -117,28 +156,38 @@ impl StoreView<'_> {
             return Ok(None);
         }
 
-        let mut ranked = Vec::new();
-        for id in ids {
-            let current = (self as &dyn Reference).current_item(&id);
-            let Some((item, current)) = self.item(&id).zip(current) else {
-                continue;
-            };
-
+        let mut events = BTreeMap::<_, Vec<_>>::new();
+        for item in ids.iter().filter_map(|id| self.item(id)) {
+            let id = item.id.clone();
             let is_foreign = id.is_from_a_store();
             let history = self.record_history(&Record::Item(item))?;
-            let is_off_sale = is_foreign && current.archived;
-            let rank = (
-                is_off_sale,
-                history.arrival(),
-                is_foreign,
-                history.adoption(),
-            );
-            ranked.push((rank, is_foreign.then_some(current.id)));
+
+            let arrival = history.arrival().or((!is_foreign).then_some(0));
+            let turns = arrival.iter().chain(history.turns());
+            for (turn, publication) in turns.enumerate() {
+                let order = (*publication, turn, is_foreign, history.adoption());
+                events.entry(order).or_default().push(id.clone());
+            }
         }
 
-        let first = ranked.into_iter().min_set_by_key(|(rank, _)| *rank);
-        let meant = first.into_iter().map(|(_, id)| id).all_equal_value();
-        Ok(meant.ok().flatten())
+        // Items that arrive together share the number. So do those that have never been on sale here.
+        let mut holders = ids;
+        let mut on_sale = BTreeSet::new();
+        for ((_, turn, ..), moved) in events {
+            if !turn.is_multiple_of(2) {
+                on_sale.retain(|id| !moved.contains(id));
+                continue;
+            }
+
+            if holders.iter().all(|id| !on_sale.contains(id)) {
+                holders.clone_from(&moved);
+            }
+            on_sale.extend(moved);
+        }
+
+        let foreign = holders.iter().filter(|id| id.is_from_a_store());
+        let meant = foreign.filter_map(|id| (self as &dyn Reference).current_item(id));
+        Ok(meant.map(|it| it.id).all_equal_value().ok())
     }
 
     fn precedence(&self, id: &ItemId) -> Result<(Precedence, ItemId)> {

@@ -370,22 +370,7 @@ impl Rules<'_> {
                 contests.retain(|it| !it.is_foreseen(change));
             }
             history.add(&mut new, set, change, &settings);
-            if let ChangeSource::Publication { number, .. } | ChangeSource::Announced { number } =
-                source
-            {
-                let brings_back = matches!(
-                    (&old, &new),
-                    (Some(Record::Item(old)), Record::Item(new))
-                        if old.archived && !new.archived && new.id.is_from_a_store()
-                );
-                history.note_publication(number, brings_back);
-
-                if let (Record::Item(item), Some(published)) = (&new, &change.published)
-                    && item.id.is_from_a_store()
-                {
-                    history.note_adoption(published.slot.origin);
-                }
-            }
+            store.note_arrival(&mut history, &new, change, source)?;
 
             // The conflicts of a repeated write were reported when it first arrived.
             if let (Some(old), Some(published)) = (&old, &change.published)

@@ -127,6 +127,9 @@ pub(crate) struct RecordHistory {
     /// The publication that has brought the record to the store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     arrival: Option<u64>,
+    /// For another store's item, the publications with which it has since gone off sale and come back, in turn.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    turns: Vec<u64>,
     /// For a store's item that head office has adopted, the publication that first did so. A new store gets all of
     /// them in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -142,12 +145,30 @@ impl RecordHistory {
         self.arrival
     }
 
-    /// Records a publication that mentions the record. The first one counts, unless a later one `brings_back` the record.
-    pub fn note_publication(&mut self, number: u64, brings_back: bool) {
-        self.arrival = match self.arrival {
-            Some(first) if !brings_back => Some(first.min(number)),
-            _ => Some(number),
-        };
+    /// Records a publication that mentions the record. The first one counts.
+    pub fn note_publication(&mut self, number: u64) {
+        self.arrival = Some(self.arrival.map_or(number, |first| first.min(number)));
+    }
+
+    pub fn turns(&self) -> &[u64] {
+        &self.turns
+    }
+
+    /// Records whether another store's item is on sale after the publication `number`. It arrives by being so.
+    ///
+    /// A publication may take several steps, as a withdrawal does, and only its result counts.
+    pub fn note_presence(&mut self, is_on_sale: bool, number: u64) {
+        let was_on_sale = self.arrival.is_some() && self.turns.len().is_multiple_of(2);
+        if is_on_sale == was_on_sale {
+            return;
+        }
+
+        match (self.arrival, self.turns.last()) {
+            (None, _) => self.arrival = Some(number),
+            (Some(arrival), None) if arrival == number => self.arrival = None,
+            (_, Some(last)) if *last == number => _ = self.turns.pop(),
+            _ => self.turns.push(number),
+        }
     }
 
     pub fn adoption(&self) -> Option<u64> {

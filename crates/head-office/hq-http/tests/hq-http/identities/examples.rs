@@ -2235,3 +2235,65 @@ async fn a_form_that_turns_an_item_into_other_goods_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_number_sells_nothing_else_while_the_item_that_has_brought_it_is_off_sale() {
+    for (is_withdrawn, is_shipped) in itertools::iproduct!([true, false], [true, false]) {
+        with_chain(0, async |run| {
+            run.shops[1].import(&format!("{HEADER}\n7,Thing 6,15.00,"), run.now_ms);
+            let first = run.start_with("7,Thing 5,10.00,").await;
+            let second = run.shops[1].items().remove(0);
+
+            run.adopt(0, first.clone()).await;
+            run.sync_all().await;
+            if is_shipped {
+                run.transfer(1, 2, second).await;
+            } else {
+                run.publish(format!("{HEADER}\n7,Thing 7,15.00,"))
+                    .await
+                    .unwrap();
+            }
+            run.sync_all().await;
+
+            if is_withdrawn {
+                run.withdraw(run.creations[0]).await;
+            } else {
+                let archived = format!("item_id,archived\n{},yes", first.id.exact_code());
+                run.publish(archived).await.unwrap();
+            }
+            run.sync_all().await;
+            assert_eq!(run.price_in(2, "7"), None, "{is_withdrawn}, {is_shipped}");
+
+            if is_withdrawn {
+                run.adopt(0, first).await;
+                run.sync_all().await;
+                assert_eq!(run.price_in(2, "7"), Some(1000), "{is_shipped}");
+            }
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn withdrawing_a_price_does_not_give_its_item_the_number_of_an_archived_one() {
+    with_chain(0, async |run| {
+        run.shops[1].import(&format!("{HEADER}\n7,Thing 6,3.00,"), run.now_ms);
+        let first = run.start_with("7,Thing 5,2.00,").await;
+        let second = run.shops[1].items().remove(0);
+        for (shop, item) in [&first, &second].into_iter().enumerate() {
+            run.adopt(shop, item.clone()).await;
+            run.sync_all().await;
+        }
+
+        let archived = format!("item_id,archived\n{},yes", first.id.exact_code());
+        run.publish(archived).await.unwrap();
+        let price = format!("item_id,price\n{},3.10", second.id.exact_code());
+        let number = run.publish(price).await.unwrap();
+        run.sync_all().await;
+        run.withdraw(number).await;
+        run.sync_all().await;
+
+        assert_eq!(run.price_in(2, "7"), None);
+    })
+    .await;
+}
