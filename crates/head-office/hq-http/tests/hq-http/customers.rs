@@ -428,3 +428,24 @@ async fn a_new_customer_with_the_number_of_a_stores_card_is_questioned() {
 
     assert_status(refused, 409);
 }
+
+#[tokio::test]
+async fn the_form_gives_no_new_customer_the_number_of_a_stores_card() {
+    let office = TestHq::open().await;
+    let shop = Shop::enroll(&office, 1).await;
+    let own: catalog::CustomerId = shop.0.tag().id("501");
+    shop.add(&own.0, "Al King").await;
+
+    for (number, is_free) in [("501", false), ("502", true)] {
+        let request = api::request::SaveCustomer {
+            customer: number.into(),
+            is_new: true,
+            fields: [(CustomerField::Name, "Zed New".to_owned())].into(),
+        };
+        let actor = admin::Actor::unrestricted("Ada");
+
+        let saved = office.hq().answer(request.into(), actor, now_ms()).await;
+
+        assert_eq!(saved.is_ok(), is_free, "{number}");
+    }
+}

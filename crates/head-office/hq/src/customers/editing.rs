@@ -46,6 +46,16 @@ pub(super) fn with_number(tx: &Tx<'_>, number: &CustomerId) -> Result<CustomerId
     Ok(only.unwrap_or(number).clone())
 }
 
+/// Returns whether a store has issued a card with a number. Other stores would take it for a new customer's.
+fn is_on_a_stores_card(tx: &Tx<'_>, number: &CustomerId) -> Result<bool> {
+    if !number.is_valid() {
+        return Ok(false);
+    }
+
+    let in_stores = NumberedInStores::load(tx, [number])?;
+    Ok(!in_stores.with(number).is_empty())
+}
+
 /// The customers to whom stores have given some numbers.
 pub(super) struct NumberedInStores(BTreeMap<String, Vec<CustomerId>>);
 
@@ -185,7 +195,10 @@ impl api::request::directory::Handler for HeadOffice {
                 let known = old.as_ref().and_then(|it| it.record.customer());
                 let decided = if is_new {
                     // A repeated request finds exactly the customer that it would create.
-                    let is_taken = known.as_ref().is_some_and(|it| !has_only(it, &fields));
+                    let is_taken = match &known {
+                        Some(known) => !has_only(known, &fields),
+                        None => is_on_a_stores_card(tx, &id)?,
+                    };
                     let is_erased = old.is_some() && known.is_none();
                     customer_rules::new_customer_fields(&id, is_taken, is_erased, &fields)
                 } else {
