@@ -80,8 +80,8 @@ fn adopt(cx: &Cx, section: RecordSection) -> PageResult {
         return Err(OfficeError::NotFound);
     }
 
-    let writes =
-        wait(head_office(cx).adoption(store, (section, cx.param("id").to_owned()), now_ms()))?;
+    let key = (section, cx.param("id").to_owned());
+    let writes = wait(head_office(cx).adoption(store, key, publish_scope(cx), now_ms()))?;
     let saved = cx.submit(AdminCommand::Import(writes), None)?;
     cx.saved(&cx.back(pages(section).0), t!(cx, "adoption-done"), &saved)
 }

@@ -488,6 +488,7 @@ impl Run {
             .adoption(
                 self.shops[index].id(),
                 (RecordSection::Items, item.id.0),
+                PublishScope::Chain,
                 self.now_ms,
             )
             .await;

@@ -97,6 +97,60 @@ fn companions(item: &Item, source: &ScopeState<'_>) -> Vec<Item> {
     ids.filter_map(|id| source.item(id)).collect()
 }
 
+/// Returns the other variants of an item's product that its store sells, and that `target` does not have yet.
+fn other_variants(item: &Item, source: &ScopeState<'_>, target: &ScopeState<'_>) -> Vec<Item> {
+    let Some(product) = item.product() else {
+        return Vec::new();
+    };
+
+    let mut variants = Vec::new();
+    source.each_item(&mut |other| {
+        if other.product() == Some(product) && other.id != item.id && !other.archived {
+            variants.push(other.clone());
+        }
+    });
+
+    let is_own = |id: &ItemId| source.sample.is_some_and(|store| store.tag().owns(id));
+    variants.retain(|it| is_own(&it.id) && !target.is_chains_item(&it.id));
+    variants
+}
+
+/// Returns the writes that adopt an item with the rest of its product, and with whatever they need.
+fn item_adoption(
+    item: Item,
+    source: &ScopeState<'_>,
+    target: &ScopeState<'_>,
+) -> Result<Vec<RecordWrite>> {
+    let variants = other_variants(&item, source, target);
+    target.check()?;
+
+    let mut needed = Vec::new();
+    let mut adopted = Vec::new();
+    for mut item in std::iter::once(item).chain(variants) {
+        needed.extend(prerequisites(&mut item, source)?);
+        for mut companion in companions(&item, source) {
+            needed.extend(prerequisites(&mut companion, source)?);
+            needed.push(Record::Item(companion));
+        }
+
+        let photo = source.find(RecordSection::Photos, &item.id.0);
+        adopted.push(Record::Item(item));
+        adopted.extend(photo);
+    }
+
+    // One variant can be a part of another, such as a can of its six-pack.
+    let mut needed = BTreeMap::from_iter(needed.into_iter().map(|it| (it.key(), it)));
+    for record in &adopted {
+        needed.remove(&record.key());
+    }
+
+    let implied = needed
+        .into_values()
+        .map(|it| RecordWrite::Implied(Box::new(it)));
+    let adopted = adopted.into_iter().map(RecordWrite::from);
+    Ok(implied.chain(adopted).collect())
+}
+
 /// Items that arrive in a store from another one.
 #[derive(Clone)]
 pub(crate) struct Arrival {
@@ -385,11 +439,12 @@ fn trusted_employee(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<Reco
 }
 
 impl HeadOffice {
-    /// Returns the writes that give other stores an item or an employee as `store` has it.
+    /// Returns the writes that give `scope` an employee, or an item's whole product, as `store` has it.
     pub async fn adoption(
         &self,
         store: StoreId,
         (section, id): RecordKey,
+        scope: PublishScope,
         now_ms: u64,
     ) -> Result<Vec<RecordWrite>> {
         self.read(move |tx| {
@@ -399,43 +454,24 @@ impl HeadOffice {
                 store
             };
             let source = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
-            let mut record = source.find(section, &id);
+            let record = source.find(section, &id);
             source.check()?;
 
-            let mut writes = Vec::new();
-            match &mut record {
+            let writes = match record {
                 Some(Record::Item(item)) => {
-                    let mut needed = prerequisites(item, &source)?;
-                    for mut companion in companions(item, &source) {
-                        needed.extend(prerequisites(&mut companion, &source)?);
-                        needed.push(Record::Item(companion));
-                    }
-
-                    let needed = BTreeMap::from_iter(needed.into_iter().map(|it| (it.key(), it)));
-                    writes.extend(
-                        needed
-                            .into_values()
-                            .map(|it| RecordWrite::Implied(Box::new(it))),
-                    );
+                    item_adoption(item, &source, &ScopeState::load(tx, &scope, now_ms)?)?
                 }
-                Some(Record::Employee(known)) => {
+                Some(Record::Employee(mut known)) => {
                     // Head office may have restricted the employee since the store saved them.
                     if let Some(Record::Employee(mut trusted)) = trusted_employee(tx, store, &id)? {
                         trusted.role = trusted.role.min(known.role);
                         trusted.left |= known.left;
-                        *known = trusted;
+                        known = trusted;
                     }
+                    vec![Record::Employee(known).into()]
                 }
                 _ => return Err(HqError::NotFound("the store has no such record".to_owned())),
-            }
-            let photo =
-                (section == RecordSection::Items).then(|| source.find(RecordSection::Photos, &id));
-            writes.extend(
-                record
-                    .into_iter()
-                    .chain(photo.flatten())
-                    .map(RecordWrite::from),
-            );
+            };
             source.check().map(|()| writes)
         })
         .await

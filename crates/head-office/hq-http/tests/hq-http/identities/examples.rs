@@ -224,7 +224,7 @@ async fn an_employee_is_adopted_only_as_the_store_has_seen_them_since_a_theft() 
         );
         assert!(
             run.hq
-                .adoption(store, key.clone(), run.now_ms)
+                .adoption(store, key.clone(), PublishScope::Chain, run.now_ms)
                 .await
                 .is_ok()
         );
@@ -240,7 +240,11 @@ async fn an_employee_is_adopted_only_as_the_store_has_seen_them_since_a_theft() 
             .await
             .unwrap();
 
-        let refusal = run.hq.adoption(store, key, run.now_ms).await.unwrap_err();
+        let refusal = run
+            .hq
+            .adoption(store, key, PublishScope::Chain, run.now_ms)
+            .await
+            .unwrap_err();
         assert!(refusal.to_string().contains("set a new PIN"), "{refusal}");
     })
     .await;
@@ -277,8 +281,12 @@ async fn a_staff_file_changes_the_person_whom_it_names() {
         );
 
         let mut adoption = PublishRequest::new("Ada", Vec::new());
-        adoption.change.command =
-            AdminCommand::Import(run.hq.adoption(store, gus, run.now_ms).await.unwrap());
+        adoption.change.command = AdminCommand::Import(
+            run.hq
+                .adoption(store, gus, PublishScope::Chain, run.now_ms)
+                .await
+                .unwrap(),
+        );
         run.submit(adoption).await;
         run.publish("employee_id,name,role\n7,Gus,cashier".to_owned())
             .await;
@@ -2026,7 +2034,10 @@ async fn a_withdrawal_says_how_to_separate_the_goods_that_an_adoption_has_merged
         let soft = run.start_with("7,Thing 0,4.50,").await;
 
         let key = (catalog::RecordSection::Items, soft.id.0.clone());
-        let writes = run.hq.adoption(run.shops[0].id(), key, run.now_ms).await;
+        let writes = run
+            .hq
+            .adoption(run.shops[0].id(), key, PublishScope::Chain, run.now_ms)
+            .await;
         let mut request = PublishRequest::new("Ada", Vec::new());
         request.change.command = AdminCommand::Import(writes.unwrap());
         let number = run.submit(request).await.unwrap().number.unwrap();
@@ -2294,6 +2305,32 @@ async fn withdrawing_a_price_does_not_give_its_item_the_number_of_an_archived_on
         run.sync_all().await;
 
         assert_eq!(run.price_in(2, "7"), None);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn adopting_a_variant_brings_the_rest_of_its_product() {
+    with_chain(0, async |run| {
+        let variants = "item_id,description,price,variant_of,variant_options,archived
+1,Thing 11,1.00,Soap,Size=S,no
+2,Thing 12,2.00,Soap,Size=M,no
+3,Thing 13,3.00,Soap,Size=L,yes
+4,Thing 14,4.00,Towel,Size=S,no";
+        run.shops[0].import(variants, run.now_ms);
+        run.start_with("5,Thing 15,5.00,").await;
+
+        let mut renaming =
+            PublishRequest::of_files("Ada", rows("item_id,description\n2,Thing 12 M"));
+        renaming.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        run.submit(renaming).await;
+
+        let small = run.shops[0].scan("1").unwrap();
+        run.adopt(0, small).await;
+        run.sync_all().await;
+
+        let sold = run.shops[1].items().into_iter().map(|it| it.description);
+        assert_eq!(Vec::from_iter(sold), ["Thing 11", "Thing 12 M"]);
     })
     .await;
 }
