@@ -28,6 +28,8 @@ pub struct JoinReview {
     merge_effects: Vec<Note>,
     namesakes: Vec<Note>,
     added_items: usize,
+    /// An item for each tax that the store would lack.
+    untaxable: Vec<Note>,
     /// The store's taxes and the chain's other versions of them.
     taxes: Vec<(TaxCategory, TaxCategory)>,
     /// The tax that the chain's items get, if the store has no standard one.
@@ -94,7 +96,15 @@ impl JoinReview {
         let records = store.preview_changes(&changes)?.into_iter();
 
         let mut review = JoinReview::of_empty_chain(store)?;
+        let mut named_taxes = BTreeMap::new();
         for (key, new) in BTreeMap::from_iter(records.map(|it| (it.key(), it))) {
+            if let Record::Item(item) = &new
+                && !item.archived
+                && !named_taxes.contains_key(&item.tax)
+            {
+                named_taxes.insert(item.tax.clone(), item.description.clone());
+            }
+
             let old = store.record(&key)?;
             if old.as_ref() != Some(&new) {
                 review.add(old, new, store)?;
@@ -161,15 +171,12 @@ impl JoinReview {
         review.merge_effects =
             admin::merge_effects(&review.duplicates, &scheduled, &|_, id| tax_of(id));
 
-        let lacks_tax =
-            |(_, chains): &&(Item, Item)| !chains.tax.is_untaxed() && tax_of(&chains.tax).is_none();
-        let untaxable = review.duplicates.iter().filter(lacks_tax);
-        for (own, chains) in untaxable.unique_by(|(_, chains)| &chains.tax) {
-            let lacking = enroll::TaxLacking {
-                name: &own.description,
-                tax: &chains.tax,
-            };
-            review.merge_effects.push(lacking.note());
+        for (tax, name) in &named_taxes {
+            if !tax.is_untaxed() && tax_of(tax).is_none() {
+                review
+                    .untaxable
+                    .push(enroll::TaxLacking { name, tax }.note());
+            }
         }
 
         let pairs = review.duplicates.iter();
@@ -271,7 +278,8 @@ impl JoinReview {
         moved.flatten().map(Record::Promotion).collect()
     }
 
-    /// Returns one sentence for each difference. There are none if the chain touches nothing of the store's own.
+    /// Returns one sentence for each difference. There are none if the chain touches nothing of the store's own, and
+    /// the store can sell all of its items.
     pub fn differences(&self) -> Vec<Note> {
         let mut notes = Vec::new();
         if !self.duplicates.is_empty() {
@@ -302,6 +310,7 @@ impl JoinReview {
             );
         }
         notes.extend(self.merge_effects.iter().cloned());
+        notes.extend(self.untaxable.iter().take(NAMES_MAX).cloned());
 
         if !self.namesakes.is_empty() {
             notes.push(

@@ -1943,18 +1943,23 @@ async fn head_office_asks_before_a_row_spreads_its_only_stores_item_without_its_
 }
 
 #[tokio::test]
-async fn a_joining_store_hears_that_a_merged_item_needs_a_tax_that_it_lacks() {
-    with_chain(0, async |run| {
-        let code = BARCODES[0];
-        run.publish(format!("{HEADER},tax\n50,Thing 0,2.00,{code},liquor"))
-            .await;
-        run.shops[0].import(&format!("{HEADER}\n7,Thing 0,2.00,{code}"), run.now_ms);
+async fn a_joining_store_hears_that_an_item_needs_a_tax_that_it_lacks() {
+    let [code, other_code] = [BARCODES[0], BARCODES[1]];
+    for own in [
+        format!("7,Thing 0,2.00,{code}"),
+        format!("7,Thing 1,2.00,{other_code}"),
+    ] {
+        with_chain(0, async |run| {
+            run.publish(format!("{HEADER},tax\n50,Thing 0,2.00,{code},liquor"))
+                .await;
+            run.shops[0].import(&format!("{HEADER}\n{own}"), run.now_ms);
 
-        let told = run.review_of_joining().await;
+            let told = run.review_of_joining().await;
 
-        assert!(told.contains("“liquor” cannot be sold here"), "{told}");
-    })
-    .await;
+            assert!(told.contains("“liquor” cannot be sold here"), "{told}");
+        })
+        .await;
+    }
 }
 
 #[tokio::test]
