@@ -299,8 +299,13 @@ impl Item {
         self.has_barcode()
             && other.has_barcode()
             && self.codes.iter().all(|code| !other.codes.contains(code))
-            && fold_text(&self.description) != fold_text(&other.description)
-            && stems(&self.description).is_disjoint(&stems(&other.description))
+            && !self.is_named_like(other)
+    }
+
+    /// Returns whether two items have the same name, or a long word in common.
+    pub fn is_named_like(&self, other: &Item) -> bool {
+        fold_text(&self.description) == fold_text(&other.description)
+            || !stems(&self.description).is_disjoint(&stems(&other.description))
     }
 
     /// Returns whether another item is the same goods, so that the two can share their stock. Prices play no part, so
