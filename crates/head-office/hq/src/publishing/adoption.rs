@@ -257,6 +257,11 @@ fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> R
 
 /// Returns whether a shipment becomes part of the receiver's item. Nobody reviews that, so the two must agree closely.
 fn can_join(shipped: &Item, own: &Item) -> bool {
+    // Two stores may have made up the same barcode.
+    if !shipped.is_named_like(own) {
+        return false;
+    }
+
     let percent = if shipped.codes.iter().any(|code| own.codes.contains(code)) {
         if catalog::fold_text(&shipped.description) == catalog::fold_text(&own.description) {
             SAME_CODE_PERCENT_MAX

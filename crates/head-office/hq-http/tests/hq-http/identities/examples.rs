@@ -920,6 +920,10 @@ async fn a_shipment_stays_apart_from_goods_that_only_resemble_it() {
             format!("8,Thing 5,1.50,{barcode}"),
             format!("7,Thing 5 pack,10.00,{barcode}"),
         ),
+        (
+            format!("8,Syrup 5,9.00,{barcode}"),
+            format!("7,Thing 5,10.00,{barcode}"),
+        ),
     ] {
         with_chain(0, async |run| {
             run.shops[1].import(&format!("{HEADER}\n{own}"), run.now_ms);
