@@ -472,7 +472,19 @@ pub fn merge_effects<'a>(
         .note()
     });
 
-    notes.extend([joined, dropped].into_iter().flatten());
+    let mut unlike = pairs
+        .iter()
+        .filter(|(own, chains)| !own.is_named_like(chains));
+    let unlike = unlike.next().map(|(own, chains)| {
+        admin::MergesUnlike {
+            count: 1 + unlike.count(),
+            ours: &own.description,
+            theirs: &chains.description,
+        }
+        .note()
+    });
+
+    notes.extend([unlike, joined, dropped].into_iter().flatten());
     notes
 }
 

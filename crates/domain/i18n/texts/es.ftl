@@ -1156,6 +1156,7 @@ finding-fixed-zone = la zona horaria { $zone } no tiene horario de verano. Indiq
 admin-merges-store-items = Artículos que las tiendas añadieron tienen el mismo código de barras, o el mismo número y nombre. Se sustituirán junto con sus existencias: { $count }. Por ejemplo, { $ours } pasa a ser { $theirs }. Deshacer esto no vuelve a separarlos.
 admin-merged-terms = Artículos unidos que cambian de impuesto, edad mínima o depósito: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }.
 admin-joins-items = Casos en que varios artículos de una tienda pasan a ser uno, con un precio y unas existencias: { $count }. Por ejemplo, { $one } y { $other }. Retirar la publicación no vuelve a separarlos.
+admin-merges-unlike = Artículos fusionados cuyos nombres no tienen ninguna palabra en común: { $count }. Compruebe que { $ours } y { $theirs } son la misma mercancía. Si no, dé antes otro código de barras a uno de ellos.
 admin-terms-only-in-store = Artículos que tienen edad mínima o depósito en una tienda, pero no en la central: { $count }. Uno de ellos es { $name }. Esa tienda conserva sus condiciones. Las demás venden el artículo sin ellos hasta que la central los publique.
 admin-drops-scheduled = Artículos unidos con un cambio programado que ya no empezará: { $count }. Uno de ellos es { $name }. Vuelva a programarlo después.
 admin-reuses-number = Números que una tienda ya usa para otra cosa: { $count }. Por ejemplo, allí { $number } es { $ours } y pasaría a ser { $theirs }. Elija otro número si no son lo mismo.

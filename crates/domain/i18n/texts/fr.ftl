@@ -1156,6 +1156,7 @@ finding-fixed-zone = le fuseau horaire { $zone } n’a pas d’heure d’été. 
 admin-merges-store-items = Des articles ajoutés par les magasins ont le même code-barres, ou les mêmes numéro et nom. Ils seront remplacés avec leur stock : { $count }. Par exemple, { $ours } devient { $theirs }. Annuler ne les sépare pas de nouveau.
 admin-merged-terms = Articles fusionnés dont la taxe, l’âge minimum ou la consigne change : { $count }. Par exemple, { $name } passe de { $old } à { $new }.
 admin-joins-items = Cas où plusieurs articles d’un magasin n’en font plus qu’un, avec un seul prix et un seul stock : { $count }. Par exemple, { $one } et { $other }. Un retrait ne les sépare pas.
+admin-merges-unlike = Articles fusionnés dont les noms n’ont aucun mot en commun : { $count }. Vérifiez que { $ours } et { $theirs } sont la même marchandise. Sinon, donnez d’abord un autre code-barres à l’un des deux.
 admin-terms-only-in-store = Articles qui ont un âge minimum ou une consigne dans un magasin, mais pas au siège : { $count }. L’un d’eux est { $name }. Ce magasin garde ses conditions. Tous les autres vendent l’article sans, tant que le siège ne les a pas publiées.
 admin-drops-scheduled = Articles fusionnés dont une modification planifiée ne commencera plus : { $count }. L’un d’eux est { $name }. Planifiez-la de nouveau ensuite.
 admin-reuses-number = Numéros qu’un magasin utilise déjà pour autre chose : { $count }. Par exemple, { $number } y désigne { $ours } et deviendrait { $theirs }. Choisissez un autre numéro s’il ne s’agit pas de la même chose.

@@ -2343,3 +2343,20 @@ async fn adopting_a_variant_brings_the_rest_of_its_product() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_merge_of_items_with_unrelated_names_is_pointed_out() {
+    for (name, is_unrelated) in [("Syrup 0", true), ("Large things 0", false)] {
+        with_chain(0, async |run| {
+            let code = BARCODES[0];
+            run.start_with(&format!("7,Thing 0,2.00,{code}")).await;
+
+            run.publish(format!("{HEADER}\n50,{name},2.00,{code}"))
+                .await;
+
+            let is_told = run.questions.contains("no word in common");
+            assert_eq!(is_told, is_unrelated, "{}", run.questions);
+        })
+        .await;
+    }
+}
