@@ -18,6 +18,8 @@ use crate::{Result, bail};
 
 /// The number of different meanings of one id that a question lists.
 const NAMES_MAX: usize = 5;
+/// The number of people whom a question names.
+const PEOPLE_MAX: usize = 30;
 /// The number of questions about the rules of single stores.
 const STORE_QUESTIONS_MAX: usize = 20;
 /// The fields besides the price that decide what a customer pays, and who may buy.
@@ -59,6 +61,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_taken_numbers(&items, state)?,
+        review_second_records(change, state)?,
         review_doubled_staff(&change.records, state)?,
     ];
     let merges = review_merges(&items, change, state)?;
@@ -757,7 +760,7 @@ fn review_taken_numbers(items: &[&Item], state: &ScopeState<'_>) -> Result<Optio
 /// Fails if that would rename another person, whose access would change in place of the intended one's.
 fn review_doubled_staff(records: &[Record], state: &ScopeState<'_>) -> Result<Option<Note>> {
     let section = RecordSection::Employees;
-    let mut question = None;
+    let mut doubled = Vec::new();
     for record in records {
         let Record::Employee(new) = record else {
             continue;
@@ -784,9 +787,47 @@ fn review_doubled_staff(records: &[Record], state: &ScopeState<'_>) -> Result<Op
                 "{number} is {theirs} in the chain, and {ours} is a store's own employee: choose that store"
             );
         }
-        question.get_or_insert_with(|| i18n::admin::DoublesEmployee { name: &new.name }.note());
+        doubled.push(&new.name);
     }
-    Ok(question)
+
+    let question = i18n::admin::DoublesEmployee {
+        count: doubled.len(),
+        names: doubled.iter().take(PEOPLE_MAX).join(", "),
+    };
+    Ok((!doubled.is_empty()).then(|| question.note()))
+}
+
+/// Asks about a dismissal that leaves somebody of that name with access, under a store's own record.
+fn review_second_records(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let dismissed = change.records.iter().filter_map(|record| match record {
+        Record::Employee(one) if one.left => Some(one),
+        _ => None,
+    });
+    let ids = BTreeSet::from_iter(dismissed.clone().map(|one| &one.id));
+    let names = BTreeSet::from_iter(dismissed.map(|one| fold_text(&one.name)));
+    if names.is_empty() {
+        return Ok(None);
+    }
+
+    let mut kept = Vec::new();
+    for store in &state.stores {
+        let own = state.of_store(store.store)?;
+        let mut staff = own.employees();
+        own.check()?;
+
+        staff.retain(|one| !one.left && store.store.tag().owns(&one.id) && !ids.contains(&one.id));
+        for one in staff {
+            if names.contains(&fold_text(&one.name)) {
+                kept.push(format!("{}, {}", one.name, store.name));
+            }
+        }
+    }
+
+    let question = i18n::admin::KeepsOwnRecord {
+        count: kept.len(),
+        names: kept.iter().take(PEOPLE_MAX).join("; "),
+    };
+    Ok((!kept.is_empty()).then(|| question.note()))
 }
 
 /// Asks about a dismissal or a demotion that cannot take effect in a store, because it has no other manager.

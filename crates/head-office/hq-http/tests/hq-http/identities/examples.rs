@@ -2360,3 +2360,25 @@ async fn a_merge_of_items_with_unrelated_names_is_pointed_out() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_dismissal_names_everybody_who_keeps_a_stores_own_record() {
+    // The file creates the chain's record, or the chain has had its own under another number.
+    for number in ["4", "90"] {
+        with_chain(0, async |run| {
+            let staff = "employee_id,name,role,pin\n1,Ada,manager,7319\n4,Ben,cashier,8264";
+            run.shops[0].import(staff, run.now_ms);
+            run.start_with("7,Thing 5,1.00,").await;
+            run.publish("employee_id,name,role\n90,Ben,cashier".to_owned())
+                .await;
+
+            let rows = format!("1,Ada,manager,no\n{number},Ben,cashier,yes");
+            run.publish(format!("employee_id,name,role,left\n{rows}"))
+                .await;
+
+            let told = &run.questions;
+            assert!(told.contains("that name itself: 1 (Ben, "), "{told}");
+        })
+        .await;
+    }
+}
