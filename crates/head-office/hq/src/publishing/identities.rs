@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Change, Question};
 use catalog::{
-    Employee, Item, ItemId, PromotionSection, Record, RecordId, RecordSection, RecordWrite,
-    Reference, TaxCategory, TaxId, fold_text,
+    Category, CategoryDefaults, Employee, Item, ItemId, PromotionSection, Record, RecordId,
+    RecordSection, RecordWrite, Reference, TaxCategory, TaxId, fold_text,
 };
 use i18n::Note;
 use itertools::Itertools;
@@ -56,6 +56,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_lasting_merges(&items, state)?,
         review_unreached_taxes(change, state)?,
         review_missing_general_tax(change, state)?,
+        review_uneven_defaults(change, state)?,
         review_last_manager(change, state)?,
         review_partial_adoptions(change, state)?,
         review_taken_codes(&items, state),
@@ -283,6 +284,70 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
         count,
     };
     Ok((count > 0).then(|| question.note()))
+}
+
+/// Asks about new items that leave their tax or minimum age to each store, if only some have a default for it.
+fn review_uneven_defaults(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let new = change.records.iter().filter_map(|record| match record {
+        Record::Item(item) if !item.archived && !item.id.is_from_a_store() => Some(item),
+        _ => None,
+    });
+    let new = Vec::from_iter(new.filter(|it| state.item(&it.id).is_none()));
+    if new.is_empty() || state.stores.len() < 2 {
+        return Ok(None);
+    }
+
+    let mut settings = Vec::new();
+    for store in &state.stores {
+        settings.push((&store.name, state.of_store(store.store)?.settings));
+    }
+    // Returns the stores that lack a default which others have.
+    let lacking = |category: &Category, is_set: fn(CategoryDefaults) -> bool| {
+        let mut stores = Vec::from_iter(&settings);
+        stores.retain(|(_, it)| !is_set(it.defaults_of(category)));
+        if stores.len() == settings.len() {
+            stores.clear();
+        }
+        Vec::from_iter(stores.into_iter().map(|(name, _)| *name))
+    };
+
+    let taxed = change.writes.iter().filter(|it| it.states("tax"));
+    let taxed = BTreeSet::from_iter(taxed.map(|it| it.key().1));
+
+    let mut uneven = Vec::new();
+    let mut by_category = BTreeMap::new();
+    for item in new {
+        let [tax, age] = by_category
+            .entry(item.category())
+            .or_insert_with_key(|category| {
+                [
+                    lacking(category, |it| {
+                        it.tax.is_some_and(|id| id.0 != TaxId::STANDARD)
+                    }),
+                    lacking(category, |it| it.age_min.is_some_and(|years| years > 0)),
+                ]
+            });
+
+        let mut stores = BTreeSet::new();
+        if !taxed.contains(&item.id.0) {
+            stores.extend(tax.iter().copied());
+        }
+        if item.age_min.is_none() {
+            stores.extend(age.iter().copied());
+        }
+        if !stores.is_empty() {
+            uneven.push((item, stores));
+        }
+    }
+
+    Ok(uneven.first().map(|(item, stores)| {
+        i18n::admin::UnevenDefaults {
+            count: uneven.len(),
+            name: &item.description,
+            stores: stores.iter().take(STORE_QUESTIONS_MAX).join(", "),
+        }
+        .note()
+    }))
 }
 
 /// Asks about items that move out of a store's rules, or to a category for which it has defaults of its own. Only new

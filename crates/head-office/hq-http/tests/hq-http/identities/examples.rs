@@ -1742,6 +1742,11 @@ async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
                 run.publish(format!("{HEADER},department\n9,Thing 6,9.00,,Wine"))
                     .await;
             }
+            let told = &run.questions;
+            assert!(
+                told.contains("only some stores: 1, such as Thing 6"),
+                "{told}"
+            );
             run.sync_all().await;
 
             let terms = [0, 1].map(|shop| terms_in(&run.shops[shop], "Thing 6"));
@@ -1752,6 +1757,7 @@ async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
             );
 
             run.publish(format!("{HEADER}\n10,Thing 7,9.00,")).await;
+            assert!(!run.questions.contains("only some stores"));
             run.publish("item_id,department\n10,Wine".to_owned()).await;
             assert!(
                 run.questions.contains("Thing 7 moves to a category"),
