@@ -65,6 +65,7 @@ CREATE TABLE store_record (
 CREATE INDEX store_record_by_time ON store_record (store, section, ms);
 CREATE INDEX store_record_by_number ON store_record (number);
 CREATE INDEX store_record_by_goods ON store_record (goods);
+CREATE INDEX store_record_by_name ON store_record (name);
 
 -- The photos of items, whether a store or an operator added them.
 -- distributed by digest

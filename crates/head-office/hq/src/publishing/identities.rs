@@ -62,6 +62,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_taken_codes(&items, state),
         review_namesakes(&items, state),
         review_taken_numbers(&items, state)?,
+        review_taken_names(&items, state)?,
         review_second_records(change, state)?,
         review_doubled_staff(&change.records, state)?,
     ];
@@ -815,6 +816,43 @@ fn review_taken_numbers(items: &[&Item], state: &ScopeState<'_>) -> Result<Optio
             number: new.id.number(),
             ours: &own.description,
             theirs: &new.description,
+        }
+        .note()
+    }))
+}
+
+/// Asks about new items that a store would sell beside its own item with that name, such as a size that it has added.
+fn review_taken_names(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let is_new = |it: &&&Item| !state.is_published(RecordSection::Items, &it.id.0);
+    let new = items
+        .iter()
+        .filter(is_new)
+        .into_group_map_by(|it| it.description.as_str());
+    let in_stores = state.in_stores(state.named_in_stores(new.keys().copied())?.into_iter())?;
+
+    let mut doubled = in_stores.values().filter_map(|record| {
+        let Record::Item(own) = record else {
+            return None;
+        };
+        let home = state
+            .stores
+            .iter()
+            .find(|it| it.store.tag().owns(&own.id))?;
+
+        // Two barcodes are two products.
+        let stays_beside = |new: &&&Item| {
+            new.id != own.id && !new.is_same_goods(own) && !(new.has_barcode() && own.has_barcode())
+        };
+        let namesakes = new.get(own.description.as_str())?;
+        namesakes.iter().all(stays_beside).then_some((home, own))
+    });
+
+    Ok(doubled.next().map(|(home, own)| {
+        i18n::admin::DoublesStoresItem {
+            count: 1 + doubled.count(),
+            store: &home.name,
+            name: &own.description,
+            number: own.id.number(),
         }
         .note()
     }))

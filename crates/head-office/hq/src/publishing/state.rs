@@ -284,6 +284,19 @@ impl<'a> ScopeState<'a> {
         Ok(numbered)
     }
 
+    /// Returns the keys of the active items with these names that stores have created, or keep without the chain.
+    pub fn named_in_stores<'n>(
+        &self,
+        names: impl Iterator<Item = &'n str>,
+    ) -> Result<Vec<RecordKey>> {
+        let section = RecordSection::Items;
+        let sql = "SELECT DISTINCT id FROM store_record WHERE name = $1 AND section = $2 AND is_active = 1";
+        let each = names.unique().map(|name| params![indexable(name), section]);
+
+        let ids = self.tx.fetch_each::<String>(sql, each)?;
+        Ok(ids.into_iter().map(|id| (section, id)).collect())
+    }
+
     /// Returns the stores' items with a number, including those that are archived or merged.
     pub fn ever_numbered(&self, number: &str) -> Result<Vec<ItemId>> {
         let sql = "SELECT DISTINCT id FROM store_record WHERE number = $1 AND section = $2";

@@ -2388,3 +2388,25 @@ async fn a_dismissal_names_everybody_who_keeps_a_stores_own_record() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_new_item_that_a_store_would_sell_beside_its_own_is_questioned() {
+    let [code, other_code] = [BARCODES[0], BARCODES[1]];
+    for (own, new, is_double) in [
+        ("", "50,Thing 5,2.00,".to_owned(), true),
+        ("", format!("50,Thing 5,2.00,{code}"), true),
+        ("", "7,Thing 5,2.00,".to_owned(), false),
+        (code, format!("50,Thing 5,2.00,{code}"), false),
+        (code, format!("50,Thing 5,2.00,{other_code}"), false),
+    ] {
+        with_chain(0, async |run| {
+            run.start_with(&format!("7,Thing 5,2.00,{own}")).await;
+
+            run.publish(format!("{HEADER}\n{new}")).await;
+
+            let is_told = run.questions.contains("sells Thing 5 as 7");
+            assert_eq!(is_told, is_double, "{own} {new}");
+        })
+        .await;
+    }
+}
