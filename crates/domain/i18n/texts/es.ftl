@@ -1199,6 +1199,7 @@ admin-still-on-sale = Precios rebajados que una promoción rebaja aún más: { $
 admin-tax-differs = { $name } recibe el impuesto «{ $tax }», que es { $one } en una tienda y { $other } en otra. Publique un impuesto con otro identificador y use ese.
 admin-tax-missing = { $name } recibe el impuesto «{ $tax }», que falta en algunas tiendas ({ $count }). No podrán venderlo hasta que se publique o se añada ese impuesto.
 admin-brings-tax = { $name } lleva el impuesto de su tienda, { $tax } ({ $rate }), a todas las que no lo tienen. Si allí rigen otros tipos, asigne otro impuesto al artículo en esas tiendas.
+admin-charged-in = Estas tiendas no tienen ningún impuesto con ese nombre y lo cobrarían: { $stores }.
 admin-ends-terms = Artículos que pierden su edad mínima o su depósito: { $count }. Uno de ellos es { $name }. Para conservarlo, rellene la celda o deje la columna sin usar.
 admin-tax-unreached = Tiendas en las que algunos artículos conservan otro impuesto: { $count }. Por ejemplo, { $store } sigue cobrando { $name } ({ $rate }). Para cambiarlo también, publique el tipo en esa tienda para el impuesto «{ $id }».
 admin-empty-tax = Artículos que se venderán sin impuesto porque su celda de impuesto está vacía: { $count }. Uno de ellos es { $name }. Escriba el impuesto, o «none» si es correcto.

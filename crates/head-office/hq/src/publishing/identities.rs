@@ -71,7 +71,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         .into_iter()
         .chain(review_moves(change, state)?)
         .chain(review_local_taxes(change, state)?)
-        .chain(review_brought_taxes(change, state))
+        .chain(review_brought_taxes(change, state)?)
         .chain(notes.into_iter().flatten())
         .map(Question)
         .collect())
@@ -172,9 +172,9 @@ fn review_reused_ids(records: &[&Record], state: &ScopeState<'_>) -> Result<Opti
 }
 
 /// Asks about each tax that adopted items bring from their store to the others, where other rates may be due.
-fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Vec<Note> {
+fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     if state.stores.len() < 2 {
-        return Vec::new();
+        return Ok(Vec::new());
     }
 
     let brought = change.writes.iter().filter_map(|write| match write {
@@ -201,12 +201,7 @@ fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Vec<Note> {
             _ => None,
         })?;
 
-        let question = i18n::admin::BringsTax {
-            name: &adopted.description,
-            tax: &tax.name,
-            rate: tax.rate,
-        };
-        Some(question.note())
+        Some(describe_brought_tax(&adopted.description, tax, state))
     });
     let mut questions = questions.collect_vec();
 
@@ -215,15 +210,43 @@ fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Vec<Note> {
         if id.at_home().is_some()
             && let Some(tax) = state.tax(&id)
         {
-            let question = i18n::admin::BringsTax {
-                name,
-                tax: &tax.name,
-                rate: tax.rate,
-            };
-            questions.push(question.note());
+            questions.push(describe_brought_tax(&name, &tax, state));
         }
     }
-    distinct(questions).collect()
+
+    let questions = questions.into_iter().try_collect()?;
+    Ok(distinct(questions).collect())
+}
+
+/// Says that an item brings a tax along, and names the stores that have no version of their own.
+fn describe_brought_tax(name: &str, tax: &TaxCategory, state: &ScopeState<'_>) -> Result<Note> {
+    let mut stores = Vec::new();
+    for store in &state.stores {
+        let own = state.of_store(store.store)?;
+        let has_own = match tax.id.at_home() {
+            Some(_) => own.own_version_of(tax).is_some(),
+            None => own.tax(&tax.id).is_some(),
+        };
+        own.check()?;
+
+        if !has_own {
+            stores.push(&store.name);
+        }
+    }
+
+    let question = i18n::admin::BringsTax {
+        name,
+        tax: &tax.name,
+        rate: tax.rate,
+    };
+    if stores.is_empty() {
+        return Ok(question.note());
+    }
+
+    let stores = stores.iter().take(STORE_QUESTIONS_MAX).join(", ");
+    Ok(question
+        .note()
+        .followed_by(i18n::admin::ChargedIn { stores }.note()))
 }
 
 /// Asks about writes that are enough to create a store's item in other stores, but leave out some of its terms.

@@ -2410,3 +2410,21 @@ async fn a_new_item_that_a_store_would_sell_beside_its_own_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn the_question_about_a_tax_that_comes_along_names_the_stores_that_would_charge_it() {
+    with_chain(0, async |run| {
+        for (shop, name) in run.shops.iter_mut().zip(["Liquor", "Liquor", "Alcohol"]) {
+            shop.import(&format!("tax_id,name,rate\nliquor,{name},12"), run.now_ms);
+        }
+        run.shops[0].import(&format!("{HEADER},tax\n7,Thing 5,9.00,,liquor"), run.now_ms);
+        run.start_with("8,Thing 6,1.00,").await;
+
+        let wine = run.shops[0].scan("7").unwrap();
+        run.adopt(0, wine).await;
+
+        let expected = format!("would charge it: {}.", run.shops[2].id());
+        assert!(run.questions.contains(&expected), "{}", run.questions);
+    })
+    .await;
+}
