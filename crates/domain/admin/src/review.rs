@@ -95,6 +95,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             }
             Record::Tax(tax) if state.tax(&tax.id).is_none_or(|old| old.rate != tax.rate) => {
                 notes.extend(review_tax(&tax.name, tax.rate));
+                notes.extend(review_tax_namesake(tax, records, state));
             }
             Record::Promotion(new) if state.is_from_head_office(record) => {
                 notes.extend(review_chain_promotion(new, state))
@@ -132,6 +133,36 @@ fn review_tax(name: &str, rate: Rate) -> Option<Note> {
     }
     let is_low = (1..USUAL_TAX_MILLIONTHS_MIN).contains(&rate.millionths());
     is_low.then(|| admin::LowTax { name, rate }.note())
+}
+
+/// Asks about a new rate in a store that misses another tax, which has looked the same until now.
+fn review_tax_namesake(
+    new: &TaxCategory,
+    records: &[&Record],
+    state: &dyn AdminState,
+) -> Option<Note> {
+    if !state.is_one_store() {
+        return None;
+    }
+
+    let old = state.tax(&new.id)?;
+    let all = state.taxes();
+    let is_written = |id: &TaxId| {
+        records
+            .iter()
+            .any(|it| matches!(it, Record::Tax(tax) if tax.id == *id))
+    };
+    let is_missed = |other: &TaxCategory| {
+        (&other.name, other.rate) == (&old.name, old.rate)
+            && !is_written(&other.id)
+            && other.own_version(&all).is_none()
+    };
+
+    let question = admin::TaxNamesake {
+        name: &old.name,
+        rate: old.rate,
+    };
+    all.iter().any(is_missed).then(|| question.note())
 }
 
 /// Returns an item's current cost. A question states the cost, so the actor must be allowed to see it.

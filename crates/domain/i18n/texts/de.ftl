@@ -1200,6 +1200,7 @@ admin-tax-differs = { $name } erhält die Steuer „{ $tax }“, die in einer Fi
 admin-tax-missing = { $name } erhält die Steuer „{ $tax }“, die einigen Filialen fehlt ({ $count }). Sie können den Artikel erst verkaufen, wenn diese Steuer veröffentlicht oder angelegt ist.
 admin-brings-tax = { $name } bringt die Steuer seiner Filiale, { $tax } ({ $rate }), in jede Filiale, der sie fehlt. Gelten dort andere Sätze, geben Sie dem Artikel dort eine andere Steuer.
 admin-charged-in = Diese Filialen haben keine Steuer dieses Namens und würden sie berechnen: { $stores }.
+admin-tax-namesake = Eine andere Steuer heißt ebenfalls { $name }, und ihre Artikel bleiben bei { $rate }. Bearbeiten Sie auch diese Steuer, um sie ebenfalls zu ändern.
 admin-ends-terms = Artikel, die ihr Mindestalter oder ihr Pfand verlieren: { $count }. Einer davon ist { $name }. Um es zu behalten, füllen Sie die Zelle aus, oder lassen Sie die Spalte ungenutzt.
 admin-tax-unreached = Filialen, in denen einige Artikel eine andere Steuer behalten: { $count }. Zum Beispiel berechnet { $store } weiter { $name } ({ $rate }). Um auch das zu ändern, veröffentlichen Sie den Satz dort für die Steuer „{ $id }“.
 admin-empty-tax = Artikel, die ohne Steuer verkauft werden, weil ihre Steuer fehlt: { $count }. Einer davon ist { $name }. Tragen Sie die Steuer ein, oder „none“, wenn das stimmt.

@@ -1231,6 +1231,7 @@ admin-tax-differs = { $name } gets the tax “{ $tax }”, which is { $one } in 
 admin-tax-missing = { $name } gets the tax “{ $tax }”, which some stores lack ({ $count }). They cannot sell it until that tax is published or added.
 admin-brings-tax = { $name } brings its store’s tax, { $tax } ({ $rate }), to every store that lacks it. If other rates are due there, give the item another tax in those stores.
 admin-charged-in = These stores have no tax of that name, and would charge it: { $stores }.
+admin-tax-namesake = Another tax is also called { $name }, and its items stay at { $rate }. To change them too, edit that tax as well.
 admin-ends-terms = Items that lose their minimum age or their deposit: { $count }. One of them is { $name }. To keep it, fill in the cell or leave the column unused.
 admin-tax-unreached = Stores in which some items keep another tax: { $count }. For example, { $store } goes on charging { $name } ({ $rate }). To change that too, publish the rate to that store for the tax “{ $id }”.
 admin-empty-tax = Items that will be sold without tax, because their tax cell is empty: { $count }. One of them is { $name }. Write the tax, or “none” if that is right.

@@ -1200,6 +1200,7 @@ admin-tax-differs = { $name } recibe el impuesto «{ $tax }», que es { $one } e
 admin-tax-missing = { $name } recibe el impuesto «{ $tax }», que falta en algunas tiendas ({ $count }). No podrán venderlo hasta que se publique o se añada ese impuesto.
 admin-brings-tax = { $name } lleva el impuesto de su tienda, { $tax } ({ $rate }), a todas las que no lo tienen. Si allí rigen otros tipos, asigne otro impuesto al artículo en esas tiendas.
 admin-charged-in = Estas tiendas no tienen ningún impuesto con ese nombre y lo cobrarían: { $stores }.
+admin-tax-namesake = Otro impuesto también se llama { $name }, y sus artículos siguen al { $rate }. Para cambiarlos también, edite además ese impuesto.
 admin-ends-terms = Artículos que pierden su edad mínima o su depósito: { $count }. Uno de ellos es { $name }. Para conservarlo, rellene la celda o deje la columna sin usar.
 admin-tax-unreached = Tiendas en las que algunos artículos conservan otro impuesto: { $count }. Por ejemplo, { $store } sigue cobrando { $name } ({ $rate }). Para cambiarlo también, publique el tipo en esa tienda para el impuesto «{ $id }».
 admin-empty-tax = Artículos que se venderán sin impuesto porque su celda de impuesto está vacía: { $count }. Uno de ellos es { $name }. Escriba el impuesto, o «none» si es correcto.

@@ -1200,6 +1200,7 @@ admin-tax-differs = { $name } reçoit la taxe « { $tax } », qui est { $one } d
 admin-tax-missing = { $name } reçoit la taxe « { $tax } », absente de certains magasins ({ $count }). Ils ne pourront le vendre qu’une fois cette taxe publiée ou ajoutée.
 admin-brings-tax = { $name } apporte la taxe de son magasin, { $tax } ({ $rate }), à tous ceux qui ne l’ont pas. Si d’autres taux s’y appliquent, donnez-lui une autre taxe dans ces magasins.
 admin-charged-in = Ces magasins n’ont pas de taxe de ce nom, et l’appliqueraient : { $stores }.
+admin-tax-namesake = Une autre taxe s’appelle aussi { $name }, et ses articles restent à { $rate }. Pour les changer aussi, modifiez également cette taxe.
 admin-ends-terms = Articles qui perdent leur âge minimum ou leur consigne : { $count }. L’un d’eux est { $name }. Pour le garder, remplissez la cellule ou laissez la colonne inutilisée.
 admin-tax-unreached = Magasins où certains articles gardent une autre taxe : { $count }. Par exemple, { $store } applique toujours { $name } ({ $rate }). Pour la changer aussi, publiez le taux dans ce magasin pour la taxe « { $id } ».
 admin-empty-tax = Articles qui seront vendus sans taxe, car leur cellule de taxe est vide : { $count }. L’un d’eux est { $name }. Indiquez la taxe, ou « none » si c’est voulu.

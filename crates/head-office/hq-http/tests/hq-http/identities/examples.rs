@@ -2428,3 +2428,28 @@ async fn the_question_about_a_tax_that_comes_along_names_the_stores_that_would_c
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_new_rate_that_misses_a_tax_of_the_same_name_is_questioned() {
+    for (rows_changed, is_missed) in [
+        ("wine,Alcohol,10", true),
+        ("wine,Alcohol,10\nbeer,Alcohol,10", false),
+    ] {
+        with_chain(0, async |run| {
+            run.shops[0].import(
+                "tax_id,name,rate\nwine,Alcohol,9\nbeer,Alcohol,9",
+                run.now_ms,
+            );
+            run.start_with("7,Thing 5,1.00,").await;
+
+            let mut request =
+                PublishRequest::of_files("Ada", rows(&format!("tax_id,name,rate\n{rows_changed}")));
+            request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+            run.submit(request).await;
+
+            let is_told = run.questions.contains("also called Alcohol");
+            assert_eq!(is_told, is_missed, "{}", run.questions);
+        })
+        .await;
+    }
+}
