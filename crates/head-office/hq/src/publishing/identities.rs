@@ -797,7 +797,8 @@ fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
         .filter(|it| it.id.is_from_a_store())
         .find_map(|item| {
             let number = item.id.number();
-            let chains = state.item(&ItemId::from(number))?;
+            let earlier = state.other_stores_item(number);
+            let chains = state.item(&earlier.unwrap_or_else(|| number.into()))?;
 
             // Messages show ids without their tags, so the tag is an argument of its own.
             let question = i18n::admin::SharesNumber {

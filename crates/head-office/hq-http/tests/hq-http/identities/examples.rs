@@ -2453,3 +2453,24 @@ async fn a_new_rate_that_misses_a_tax_of_the_same_name_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn adopting_a_second_item_with_one_number_is_questioned() {
+    with_chain(0, async |run| {
+        run.shops[1].import(
+            &format!("{HEADER}\n7,Thing 1,4.00,{}", BARCODES[1]),
+            run.now_ms,
+        );
+        let first = run
+            .start_with(&format!("7,Thing 0,2.00,{}", BARCODES[0]))
+            .await;
+        let second = run.shops[1].scan("7").unwrap();
+        run.adopt(0, first).await;
+
+        run.adopt(1, second).await;
+
+        let told = &run.questions;
+        assert!(told.contains("keeps meaning the chain's Thing 0"), "{told}");
+    })
+    .await;
+}
