@@ -105,17 +105,19 @@ fn input(change: Change, code: &str) -> Input {
     match change {
         AddGiftCardCode => input(Add("1.00"), GIFT_CARD),
         Add(price) => {
+            // Head office asks about a second item with the name of a store's.
+            let name = format!("Jam {code}");
             let fields = ItemFields {
-                description: Some("Jam".into()),
+                description: Some(name.clone()),
                 add_codes: vec![code.into()],
                 ..ItemFields::default()
             };
             Input {
                 command: save_item(None, price, fields),
                 path: "/items/new",
-                form: form(&[("description", "Jam"), ("price", price), ("codes", code)]),
+                form: form(&[("description", &name), ("price", price), ("codes", code)]),
                 kind: "items",
-                file: format!("item_id,description,price,codes\nN{code},Jam,{price},{code}\n"),
+                file: format!("item_id,description,price,codes\nN{code},{name},{price},{code}\n"),
             }
         }
         Price(price) => Input {

@@ -854,32 +854,48 @@ fn review_taken_names(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<
         .into_group_map_by(|it| it.description.as_str());
     let in_stores = state.in_stores(state.named_in_stores(new.keys().copied())?.into_iter())?;
 
-    let mut doubled = in_stores.values().filter_map(|record| {
-        let Record::Item(own) = record else {
-            return None;
-        };
-        let home = state
-            .stores
-            .iter()
-            .find(|it| it.store.tag().owns(&own.id))?;
-
-        // Two barcodes are two products.
+    // Two barcodes are two products.
+    let is_doubled = |own: &Item| {
         let stays_beside = |new: &&&Item| {
             new.id != own.id && !new.is_same_goods(own) && !(new.has_barcode() && own.has_barcode())
         };
-        let namesakes = new.get(own.description.as_str())?;
-        namesakes.iter().all(stays_beside).then_some((home, own))
+        let namesakes = new.get(own.description.as_str());
+        !own.archived && namesakes.is_some_and(|all| all.iter().all(stays_beside))
+    };
+    let written = in_stores.into_values().filter_map(|record| match record {
+        Record::Item(own) if is_doubled(&own) => Some(own.id),
+        _ => None,
     });
+    let written = written.collect_vec();
 
-    Ok(doubled.next().map(|(home, own)| {
-        i18n::admin::DoublesStoresItem {
-            count: 1 + doubled.count(),
-            store: &home.name,
-            name: &own.description,
-            number: own.id.number(),
+    // Head office may have renamed or archived an item since its store wrote it.
+    for store in &state.stores {
+        let mut ids = written
+            .iter()
+            .filter(|id| store.store.tag().owns(*id))
+            .peekable();
+        if ids.peek().is_none() {
+            continue;
         }
-        .note()
-    }))
+
+        let home = state.of_store(store.store)?;
+        let doubled = ids
+            .filter_map(|id| home.item(id))
+            .filter(is_doubled)
+            .collect_vec();
+        home.check()?;
+
+        if let Some(own) = doubled.first() {
+            let question = i18n::admin::DoublesStoresItem {
+                count: doubled.len(),
+                store: &store.name,
+                name: &own.description,
+                number: own.id.number(),
+            };
+            return Ok(Some(question.note()));
+        }
+    }
+    Ok(None)
 }
 
 /// Looks for a chain employee who gets the number and the name of one whom a store has hired. Asks about a new one.

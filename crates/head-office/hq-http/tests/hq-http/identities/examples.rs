@@ -2412,6 +2412,21 @@ async fn a_new_item_that_a_store_would_sell_beside_its_own_is_questioned() {
 }
 
 #[tokio::test]
+async fn a_stores_item_that_head_office_has_archived_leaves_its_name_free() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,2.00,").await;
+        let mut archiving = PublishRequest::of_files("Ada", rows("item_id,archived\n7,yes"));
+        archiving.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        run.submit(archiving).await;
+
+        run.publish(format!("{HEADER}\n50,Thing 5,2.00,")).await;
+
+        assert_eq!(run.questions, "");
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn the_question_about_a_tax_that_comes_along_names_the_stores_that_would_charge_it() {
     with_chain(0, async |run| {
         for (shop, name) in run.shops.iter_mut().zip(["Liquor", "Liquor", "Alcohol"]) {
