@@ -18,8 +18,8 @@ use crate::{Result, bail};
 
 /// The number of different meanings of one id that a question lists.
 const NAMES_MAX: usize = 5;
-/// The number of people whom a question names.
-const PEOPLE_MAX: usize = 30;
+/// The number of people or stores that a question names.
+const LISTED_MAX: usize = 30;
 /// The number of questions about the rules of single stores.
 const STORE_QUESTIONS_MAX: usize = 20;
 /// The fields besides the price that decide what a customer pays, and who may buy.
@@ -243,7 +243,7 @@ fn describe_brought_tax(name: &str, tax: &TaxCategory, state: &ScopeState<'_>) -
         return Ok(question.note());
     }
 
-    let stores = stores.iter().take(STORE_QUESTIONS_MAX).join(", ");
+    let stores = list(stores);
     Ok(question
         .note()
         .followed_by(i18n::admin::ChargedIn { stores }.note()))
@@ -325,6 +325,7 @@ fn review_uneven_defaults(change: &Change, state: &ScopeState<'_>) -> Result<Opt
     for store in &state.stores {
         settings.push((&store.name, state.of_store(store.store)?.settings));
     }
+
     // Returns the stores that lack a default which others have.
     let lacking = |category: &Category, is_set: fn(CategoryDefaults) -> bool| {
         let mut stores = Vec::from_iter(&settings);
@@ -338,7 +339,8 @@ fn review_uneven_defaults(change: &Change, state: &ScopeState<'_>) -> Result<Opt
     let taxed = change.writes.iter().filter(|it| it.states("tax"));
     let taxed = BTreeSet::from_iter(taxed.map(|it| it.key().1));
 
-    let mut uneven = Vec::new();
+    let mut count = 0;
+    let mut first = None;
     let mut by_category = BTreeMap::new();
     for item in new {
         let [tax, age] = by_category
@@ -352,23 +354,27 @@ fn review_uneven_defaults(change: &Change, state: &ScopeState<'_>) -> Result<Opt
                 ]
             });
 
-        let mut stores = BTreeSet::new();
-        if !taxed.contains(&item.id.0) {
-            stores.extend(tax.iter().copied());
-        }
-        if item.age_min.is_none() {
-            stores.extend(age.iter().copied());
-        }
-        if !stores.is_empty() {
-            uneven.push((item, stores));
+        let tax = if taxed.contains(&item.id.0) {
+            &[][..]
+        } else {
+            &tax[..]
+        };
+        let age = if item.age_min.is_some() {
+            &[][..]
+        } else {
+            &age[..]
+        };
+        if !tax.is_empty() || !age.is_empty() {
+            count += 1;
+            first.get_or_insert_with(|| (item, list(tax.iter().chain(age).unique())));
         }
     }
 
-    Ok(uneven.first().map(|(item, stores)| {
+    Ok(first.map(|(item, stores)| {
         i18n::admin::UnevenDefaults {
-            count: uneven.len(),
+            count,
             name: &item.description,
-            stores: stores.iter().take(STORE_QUESTIONS_MAX).join(", "),
+            stores,
         }
         .note()
     }))
@@ -438,6 +444,17 @@ fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
             i18n::admin::MissesStoreDefaults { name, store }.note()
         });
     Ok(distinct(escapes).chain(missed).collect())
+}
+
+/// Lists the first few names, and counts the others.
+fn list(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+    let mut names = names.into_iter();
+    let listed = names.by_ref().take(LISTED_MAX).join(", ");
+
+    match names.count() {
+        0 => listed,
+        more => format!("{listed} +{more}"),
+    }
 }
 
 /// Leaves out the questions that several stores raise in the same words, and those that nobody would read.
@@ -935,7 +952,7 @@ fn review_doubled_staff(records: &[Record], state: &ScopeState<'_>) -> Result<Op
 
     let question = i18n::admin::DoublesEmployee {
         count: doubled.len(),
-        names: doubled.iter().take(PEOPLE_MAX).join(", "),
+        names: list(&doubled),
     };
     Ok((!doubled.is_empty()).then(|| question.note()))
 }
@@ -961,14 +978,14 @@ fn review_second_records(change: &Change, state: &ScopeState<'_>) -> Result<Opti
         staff.retain(|one| !one.left && store.store.tag().owns(&one.id) && !ids.contains(&one.id));
         for one in staff {
             if names.contains(&fold_text(&one.name)) {
-                kept.push(format!("{}, {}", one.name, store.name));
+                kept.push(format!("{} · {}", one.name, store.name));
             }
         }
     }
 
     let question = i18n::admin::KeepsOwnRecord {
         count: kept.len(),
-        names: kept.iter().take(PEOPLE_MAX).join("; "),
+        names: list(&kept),
     };
     Ok((!kept.is_empty()).then(|| question.note()))
 }
