@@ -964,7 +964,8 @@ fn review_second_records(change: &Change, state: &ScopeState<'_>) -> Result<Opti
         _ => None,
     });
     let ids = BTreeSet::from_iter(dismissed.clone().map(|one| &one.id));
-    let names = BTreeSet::from_iter(dismissed.map(|one| fold_text(&one.name)));
+    let is_news = |one: &&Employee| state.employee(&one.id).is_none_or(|old| !old.left);
+    let names = BTreeSet::from_iter(dismissed.filter(is_news).map(|one| fold_text(&one.name)));
     if names.is_empty() {
         return Ok(None);
     }
