@@ -60,7 +60,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_last_manager(change, state)?,
         review_partial_adoptions(change, state)?,
         review_taken_codes(&items, state),
-        review_namesakes(&items, state),
+        review_namesakes(&items, state)?,
         review_taken_numbers(&items, state)?,
         review_taken_names(&items, state)?,
         review_second_records(change, state)?,
@@ -808,24 +808,34 @@ fn review_taken_codes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
 }
 
 /// Points out that an adopted item's number will keep meaning another item of the chain.
-fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
-    items
-        .iter()
-        .filter(|it| it.id.is_from_a_store())
-        .find_map(|item| {
-            let number = item.id.number();
-            let earlier = state.other_stores_item(number);
-            let chains = state.item(&earlier.unwrap_or_else(|| number.into()))?;
+fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let section = RecordSection::Items;
+    let is_adopted =
+        |it: &&&Item| it.id.is_from_a_store() && !state.is_published(section, &it.id.0);
+    let adopted = Vec::from_iter(items.iter().filter(is_adopted));
+    let numbered = state.numbered_in_stores(section, adopted.iter().map(|it| it.id.number()))?;
 
-            // Messages show ids without their tags, so the tag is an argument of its own.
-            let question = i18n::admin::SharesNumber {
-                number,
-                ours: &item.description,
-                theirs: &chains.description,
-                tag: item.id.0.rsplit('~').next()?,
-            };
-            (!state.is_published(RecordSection::Items, &item.id.0)).then(|| question.note())
-        })
+    Ok(adopted.iter().find_map(|item| {
+        let number = item.id.number();
+
+        // An earlier adopted item keeps its number only while it is on sale.
+        let earlier = numbered.get(number).into_iter().flatten();
+        let mut earlier = earlier
+            .filter(|id| state.is_published(section, id))
+            .filter_map(|id| state.item(&id.as_str().into()));
+        let chains = state
+            .item(&number.into())
+            .or_else(|| earlier.find(|it| !it.archived))?;
+
+        // Messages show ids without their tags, so the tag is an argument of its own.
+        let question = i18n::admin::SharesNumber {
+            number,
+            ours: &item.description,
+            theirs: &chains.description,
+            tag: item.id.0.rsplit('~').next()?,
+        };
+        Some(question.note())
+    }))
 }
 
 /// Asks about new items without a barcode whose number keeps selling a store's other goods.
