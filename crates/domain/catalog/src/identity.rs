@@ -302,9 +302,15 @@ impl Item {
             && !self.is_named_like(other)
     }
 
-    /// Returns whether two items have the same name, or a long word in common.
+    /// Returns whether two items' names have a long word in common, or one has all the words of the other.
     pub fn is_named_like(&self, other: &Item) -> bool {
-        fold_text(&self.description) == fold_text(&other.description)
+        let names = [self, other].map(|it| fold_text(&it.description));
+        let [one, another] = names
+            .each_ref()
+            .map(|it| BTreeSet::from_iter(it.split_whitespace()));
+
+        one.is_subset(&another)
+            || another.is_subset(&one)
             || !stems(&self.description).is_disjoint(&stems(&other.description))
     }
 
@@ -369,6 +375,23 @@ mod tests {
                     }
                 }
             }
+        }
+    }
+
+    #[test]
+    fn names_are_alike_if_they_share_a_long_word_or_one_contains_the_other() {
+        let named = |name: &str| Item {
+            description: name.to_owned(),
+            ..Item::blank("1".into(), money::Currency::USD)
+        };
+
+        for (one, other, is_alike) in [
+            ("Gin", "London gin", true),
+            ("Red apples", "Apple, Gala", true),
+            ("Tea", "Steak", false),
+            ("Salt and pepper", "Mac and cheese", false),
+        ] {
+            assert_eq!(named(one).is_named_like(&named(other)), is_alike, "{one}");
         }
     }
 
