@@ -111,7 +111,9 @@ fn other_variants(item: &Item, source: &ScopeState<'_>, target: &ScopeState<'_>)
     });
 
     let is_own = |id: &ItemId| source.sample.is_some_and(|store| store.tag().owns(id));
-    variants.retain(|it| is_own(&it.id) && !target.is_chains_item(&it.id));
+    let is_adopted =
+        |id: &ItemId| target.is_chains_item(id) && target.has_published(id, Record::CODES);
+    variants.retain(|it| is_own(&it.id) && !is_adopted(&it.id));
     variants
 }
 

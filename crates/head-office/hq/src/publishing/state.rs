@@ -484,12 +484,17 @@ impl<'a> ScopeState<'a> {
 
     /// Returns whether an item's name is one that head office has published, and has not withdrawn.
     pub fn is_chains_item(&self, id: &ItemId) -> bool {
+        self.has_published(id, "description")
+    }
+
+    /// Returns whether head office has published one of an item's fields to the scope, and has not withdrawn it.
+    pub fn has_published(&self, id: &ItemId, field: &str) -> bool {
         let key = (RecordSection::Items, indexable(&id.0));
 
         self.is_published(key.0, &id.0)
             && self
                 .or_default(self.slots(&key))
-                .in_effect("description", &self.settings, self.now_ms)
+                .in_effect(field, &self.settings, self.now_ms)
                 .is_some()
     }
 
