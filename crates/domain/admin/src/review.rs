@@ -505,7 +505,7 @@ pub fn merge_effects<'a>(
 
     let mut unlike = pairs
         .iter()
-        .filter(|(own, chains)| !own.is_named_like(chains));
+        .filter(|(own, chains)| !own.is_named_like(&chains.description));
     let unlike = unlike.next().map(|(own, chains)| {
         admin::MergesUnlike {
             count: 1 + unlike.count(),

@@ -299,19 +299,20 @@ impl Item {
         self.has_barcode()
             && other.has_barcode()
             && self.codes.iter().all(|code| !other.codes.contains(code))
-            && !self.is_named_like(other)
+            && !self.is_named_like(&other.description)
     }
 
-    /// Returns whether two items' names have a long word in common, or one has all the words of the other.
-    pub fn is_named_like(&self, other: &Item) -> bool {
-        let names = [self, other].map(|it| fold_text(&it.description));
-        let [one, another] = names
+    /// Returns whether the item's name and another have a long word in common, or one has all the words of the other.
+    pub fn is_named_like(&self, name: &str) -> bool {
+        let names = [self.description.as_str(), name];
+        let folded = names.map(fold_text);
+        let [one, other] = folded
             .each_ref()
             .map(|it| BTreeSet::from_iter(it.split_whitespace()));
 
-        one.is_subset(&another)
-            || another.is_subset(&one)
-            || !stems(&self.description).is_disjoint(&stems(&other.description))
+        one.is_subset(&other)
+            || other.is_subset(&one)
+            || !stems(names[0]).is_disjoint(&stems(names[1]))
     }
 
     /// Returns whether another item is the same goods, so that the two can share their stock. Prices play no part, so
@@ -391,7 +392,7 @@ mod tests {
             ("Tea", "Steak", false),
             ("Salt and pepper", "Mac and cheese", false),
         ] {
-            assert_eq!(named(one).is_named_like(&named(other)), is_alike, "{one}");
+            assert_eq!(named(one).is_named_like(other), is_alike, "{one}");
         }
     }
 

@@ -260,7 +260,7 @@ fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> R
 /// Returns whether a shipment becomes part of the receiver's item. Nobody reviews that, so the two must agree closely.
 fn can_join(shipped: &Item, own: &Item) -> bool {
     // Two stores may have made up the same barcode.
-    if !shipped.is_named_like(own) {
+    if !shipped.is_named_like(&own.description) {
         return false;
     }
 
