@@ -121,6 +121,8 @@ save-item.fields = { description = "Jam", price = "1", number = "tea" } | AddIte
 save-item.fields = { description = "$25 Gift Card", price = "25" } | AddItems | loads no balance
 save-item = { item = "tea", fields.price = "2.99" } | Catalog | writes: [Item(ItemId("tea"), [Price(
 save-item = { item = "tea", fields.price = "0.28" } | Catalog | asked The price of Tea changes from 2.79 to 0.28
+save-item = { item = "tea", fields = { description = "Shovel", price = "2.99" } } | Catalog | asked Tea becomes Shovel
+save-item = { item = "tea", fields = { description = "Green tea", price = "2.99" } } | Catalog | saved
 save-item = { item = "tea", fields.floor = "3" } | Catalog | refused price
 save-item = { item = "tea", fields.tax = "luxury" } | Catalog | refused tax
 save-item = { item = "tea", fields.cost = "30" } | Costs Catalog | asked Tea costs you 30.00

@@ -294,12 +294,15 @@ impl Item {
         self.selling.replaced_by.as_ref().filter(|_| self.archived)
     }
 
-    /// Returns whether both items have barcodes, but share neither one of those nor a word of their names.
+    /// Returns whether two items share no word of their names and no barcode. Without barcodes, their prices must
+    /// differ too.
     pub fn is_unrelated_to(&self, other: &Item) -> bool {
-        self.has_barcode()
-            && other.has_barcode()
-            && self.codes.iter().all(|code| !other.codes.contains(code))
-            && !self.is_named_like(&other.description)
+        let differs = if self.has_barcode() && other.has_barcode() {
+            self.codes.iter().all(|code| !other.codes.contains(code))
+        } else {
+            self.price != other.price
+        };
+        differs && !self.is_named_like(&other.description)
     }
 
     /// Returns whether the item's name and another have a long word in common, or one has all the words of the other.
