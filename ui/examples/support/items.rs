@@ -211,6 +211,7 @@ pub fn incoming_transfer() -> model::StockTransfer {
         cost: None,
         age_min: None,
         barcodes: Vec::new(),
+        description: None,
     }];
     model::StockTransfer {
         shipped: Some(model::StockTransferStep { at_ms: 0, lines }),

@@ -852,6 +852,7 @@ exception-age-lowered = Die Zentrale hat das Mindestalter für { $name } gesenkt
 exception-pin-only-here = { $name } hat nur in dieser Filiale eine neue PIN. Falls jemand die alte kennen könnte, ändern Sie sie auch in den anderen Filialen, oder veröffentlichen Sie in der Zentrale eine neue.
 exception-age-elsewhere = Die Filiale, die { $name } geschickt hat, verkauft den Artikel erst ab { $years } Jahren, diese Filiale nicht. Verlangt das Gesetz hier dieses Alter, tragen Sie es ein.
 exception-barcode-elsewhere = Die Filiale, die { $name } geschickt hat, verkauft den Artikel unter dem Barcode { $code }, den hier kein Artikel hat. Falls es dieselbe Ware ist, tragen Sie den Barcode beim Artikel ein. Legen Sie sonst einen neuen Artikel an und zählen Sie beide.
+exception-name-elsewhere = Eine andere Filiale hat { $theirs } geschickt, was hier als { $name } zählt. Sind es verschiedene Waren, legen Sie einen neuen Artikel an, und zählen Sie beide.
 exception-label-taken = { $theirs } kam aus einer anderen Filiale mit der Nummer { $code }, unter der hier { $ours } verkauft wird. Verkaufen Sie den Artikel über seinen Namen, oder etikettieren Sie ihn neu.
 exception-tax-arrived = { $name } kam aus einer anderen Filiale mit deren Steuer, { $tax } ({ $rate }). Gilt hier ein anderer Satz, ändern Sie ihn unter Steuern.
 exception-tax-needed = Artikel wie { $name } können nicht verkauft werden, weil dieser Filiale der Satz für die Steuer „{ $tax }“ fehlt. Geben Sie ihn unter Einstellungen › Steuern ein.

@@ -880,6 +880,7 @@ exception-age-lowered = Head office has lowered or removed the minimum age of { 
 exception-pin-only-here = { $name } has a new PIN in this store only. If somebody else may know the old one, change it in the chain’s other stores too, or publish a new one from head office.
 exception-age-elsewhere = The store that has shipped { $name } sells it from the age of { $years }, and this store does not. If the law here requires that age, set it.
 exception-barcode-elsewhere = The store that has shipped { $name } sells it under the barcode { $code }, which no item has here. If the goods are the same, add that barcode to the item. Otherwise, add a new item and count both.
+exception-name-elsewhere = Another store has shipped { $theirs }, which counts as { $name } here. If the goods are different, add a new item and count both.
 exception-label-taken = { $theirs } has come from another store with the number { $code }, which sells { $ours } here. Sell it by its name, or give it another label.
 exception-tax-arrived = { $name } has come from another store with that store’s tax, { $tax } ({ $rate }). If another rate is due here, change it under Taxes.
 exception-tax-needed = Items such as { $name } cannot be sold, because this store has no rate for the tax “{ $tax }”. Enter it under Settings › Taxes.

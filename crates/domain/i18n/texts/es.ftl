@@ -852,6 +852,7 @@ exception-age-lowered = La central ha bajado o quitado la edad mínima de { $nam
 exception-pin-only-here = { $name } tiene un PIN nuevo solo en esta tienda. Si alguien puede conocer el anterior, cámbielo también en las demás tiendas, o publique uno nuevo desde la central.
 exception-age-elsewhere = La tienda que envió { $name } lo vende a partir de los { $years } años, y esta no. Si la ley exige aquí esa edad, fíjela.
 exception-barcode-elsewhere = La tienda que envió { $name } lo vende con el código de barras { $code }, que aquí no tiene ningún artículo. Si es el mismo producto, añada ese código al artículo. Si no, añada un artículo nuevo y cuente ambos.
+exception-name-elsewhere = Otra tienda ha enviado { $theirs }, que aquí cuenta como { $name }. Si son productos distintos, añada un artículo nuevo y cuente los dos.
 exception-label-taken = { $theirs } llegó de otra tienda con el número { $code }, que aquí vende { $ours }. Véndalo por su nombre o póngale otra etiqueta.
 exception-tax-arrived = { $name } llegó de otra tienda con el impuesto de esa tienda, { $tax } ({ $rate }). Si aquí corresponde otro tipo, cámbielo en Impuestos.
 exception-tax-needed = No se pueden vender artículos como { $name } porque esta tienda no tiene un tipo para el impuesto «{ $tax }». Introdúzcalo en Ajustes › Impuestos.

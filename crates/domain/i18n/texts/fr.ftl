@@ -852,6 +852,7 @@ exception-age-lowered = Le siège a abaissé ou supprimé l’âge minimum de { 
 exception-pin-only-here = { $name } n’a un nouveau code que dans ce magasin. Si quelqu’un peut connaître l’ancien, changez-le aussi dans les autres magasins, ou publiez-en un nouveau depuis le siège.
 exception-age-elsewhere = Le magasin qui a expédié { $name } le vend à partir de { $years } ans, mais pas celui-ci. Si la loi exige cet âge ici, indiquez-le.
 exception-barcode-elsewhere = Le magasin qui a expédié { $name } le vend sous le code-barres { $code }, qu’aucun article n’a ici. S’il s’agit du même produit, ajoutez ce code à l’article. Sinon, créez un article et comptez les deux.
+exception-name-elsewhere = Un autre magasin a expédié { $theirs }, qui compte ici comme { $name }. S’il s’agit de produits différents, créez un nouvel article et comptez les deux.
 exception-label-taken = { $theirs } vient d’un autre magasin avec le numéro { $code }, qui vend ici { $ours }. Vendez-le par son nom, ou changez son étiquette.
 exception-tax-arrived = { $name } vient d’un autre magasin avec la taxe de celui-ci, { $tax } ({ $rate }). Si un autre taux s’applique ici, modifiez-le sous Taxes.
 exception-tax-needed = Des articles comme { $name } ne peuvent pas être vendus, car ce magasin n’a pas de taux pour la taxe « { $tax } ». Saisissez-le sous Paramètres › Taxes.

@@ -202,6 +202,7 @@ impl SimCashier {
                 cost: None,
                 age_min: None,
                 barcodes: Vec::new(),
+                description: None,
             }],
         });
         // The depot also tells head office of this shipment, and of one that is still on its way.

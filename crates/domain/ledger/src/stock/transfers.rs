@@ -93,13 +93,23 @@ impl StoreView<'_> {
     }
 }
 
-/// Points out that a store would sell shipped goods to younger buyers, or could not scan them. An item that it lacks
-/// arrives as the sender has it.
+/// Points out that a store would take shipped goods for others, sell them to younger buyers, or be unable to scan them.
+/// An item that it lacks arrives as the sender has it.
 fn compare_with_sender(line: &StockTransferLine, store: &dyn Reference) -> Vec<Note> {
     let Some(own) = store.current_item(&line.item) else {
         return Vec::new();
     };
     let name = &own.description;
+
+    // A merged item keeps the name under which it has arrived.
+    let is_known = |theirs: &String| {
+        own.is_named_like(theirs)
+            || store
+                .item(&line.item)
+                .is_some_and(|it| it.is_named_like(theirs))
+    };
+    let other_name = line.description.as_ref().filter(|it| !is_known(it));
+    let renamed = other_name.map(|theirs| exception::NameElsewhere { name, theirs }.note());
 
     let higher_age = line.age_min.filter(|years| own.age_min < Some(*years));
     let age = higher_age.map(|years| exception::AgeElsewhere { name, years }.note());
@@ -113,7 +123,7 @@ fn compare_with_sender(line: &StockTransferLine, store: &dyn Reference) -> Vec<N
         exception::BarcodeElsewhere { name, code }.note()
     });
 
-    age.into_iter().chain(barcodes).collect()
+    renamed.into_iter().chain(age).chain(barcodes).collect()
 }
 
 impl Rules<'_> {

@@ -55,6 +55,7 @@ fn step(units: i64, cost: Option<UnitCost>) -> Option<StockTransferStep> {
         cost,
         age_min: None,
         barcodes: Vec::new(),
+        description: None,
     }];
     Some(StockTransferStep { at_ms: 1, lines })
 }
@@ -437,6 +438,28 @@ fn the_receiver_hears_of_a_barcode_that_only_the_sender_has() {
         assert_eq!(
             open_kinds(&store).contains(&ExceptionKind::CodeMoved),
             is_unknown
+        );
+    }
+}
+
+#[test]
+fn the_receiver_hears_that_the_sender_has_turned_an_item_into_other_goods() {
+    for (sent, is_other) in [("Whole milk", false), ("Snow shovel", true)] {
+        let (mut store, mut a, _) = two_lanes();
+        let milk = catalog::Item {
+            description: "Milk".to_owned(),
+            ..catalog::Item::blank("milk".into(), Currency::USD)
+        };
+        let edit = Edit::new("owner", vec![catalog::Record::Item(milk)]);
+        store.ingest(&[a.write(change_fact(&store, edit, 1, 1))]);
+
+        let mut transfer = shipment(NORTH, STORE);
+        transfer.shipped.as_mut().unwrap().lines[0].description = Some(sent.to_owned());
+        store.ingest(&[a.write(news(transfer))]);
+
+        assert_eq!(
+            open_kinds(&store).contains(&ExceptionKind::CodeMoved),
+            is_other
         );
     }
 }

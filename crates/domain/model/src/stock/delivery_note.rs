@@ -226,6 +226,7 @@ impl Reader<'_> {
                 cost: if scaled >= 0 { cost } else { None },
                 age_min: Some(self.number()?).filter(|years| *years > 0),
                 barcodes: Vec::new(),
+                description: None,
             })
         });
         let lines = lines.collect::<Option<_>>()?;
@@ -257,6 +258,7 @@ mod tests {
             },
             age_min: (number % 5 == 0).then_some(21),
             barcodes: Vec::new(),
+            description: None,
         });
         let mut transfer = StockTransfer::new("T-1".to_owned(), store(1, "Köln"), store(2, "Bonn"));
         transfer.shipped = Some(StockTransferStep {

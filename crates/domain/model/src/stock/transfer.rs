@@ -72,10 +72,15 @@ pub struct StockTransferLine {
     /// delivery note leaves them out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub barcodes: Vec<ItemCode>,
+    /// The item's name at the sender, up to [`StockTransferLine::DESCRIPTION_CHARS_MAX`] characters. Only shipped lines
+    /// have one, and a delivery note leaves it out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
 }
 
 impl StockTransferLine {
     pub const BARCODES_MAX: usize = 4;
+    pub const DESCRIPTION_CHARS_MAX: usize = 60;
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -263,6 +268,10 @@ impl StockTransfer {
                 && line.cost.is_none_or(UnitCost::is_valid)
                 && line.barcodes.len() <= StockTransferLine::BARCODES_MAX
                 && line.barcodes.iter().all(ItemCode::is_universal)
+                && line
+                    .description
+                    .iter()
+                    .all(|it| it.chars().count() <= StockTransferLine::DESCRIPTION_CHARS_MAX)
                 && line.item.0.len() + line.lot.as_ref().map_or(0, String::len) <= TEXT_BYTES_MAX
         };
         let steps = [&self.requested, &self.shipped, &self.received];

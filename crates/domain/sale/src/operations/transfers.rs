@@ -72,6 +72,11 @@ pub(crate) fn decide_numbered(
             .current_item(&line.item)
             .filter(|_| stage == Shipped);
         line.age_min = item.as_ref().and_then(|it| it.age_min);
+        line.description = item.as_ref().map(|it| {
+            let name = it.description.chars();
+            name.take(StockTransferLine::DESCRIPTION_CHARS_MAX)
+                .collect()
+        });
 
         let codes = item.into_iter().flat_map(|it| it.codes).rev();
         let barcodes = codes.filter(catalog::ItemCode::is_universal);
@@ -220,6 +225,7 @@ fn parse_lines(
             cost: None,
             age_min: None,
             barcodes: Vec::new(),
+            description: None,
         }));
     }
 

@@ -462,6 +462,7 @@ fn a_shipment_states_the_senders_minimum_age_and_barcodes() {
         };
         let line = &transfer.shipped_lines()[0];
         assert_eq!(line.age_min, expected);
+        assert!(line.description.is_some());
         if let Ok(barcode @ catalog::ItemCode::Gtin(_)) = catalog::ItemCode::parse(code) {
             assert!(line.barcodes.contains(&barcode));
         }

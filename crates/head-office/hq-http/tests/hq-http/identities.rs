@@ -451,6 +451,7 @@ impl Run {
             cost: None,
             age_min: None,
             barcodes: Vec::new(),
+            description: None,
         };
         let transfer = StockTransfer {
             shipped: Some(StockTransferStep {

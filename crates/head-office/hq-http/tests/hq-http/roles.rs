@@ -206,6 +206,7 @@ async fn add_data(office: &TestHq) {
         cost: UnitCost::parse("0.4321", Currency::USD),
         age_min: None,
         barcodes: Vec::new(),
+        description: None,
     }];
     let transfer = StockTransfer {
         shipped: Some(StockTransferStep { at_ms: 1, lines }),

@@ -49,6 +49,7 @@ fn step(units: i64) -> Option<StockTransferStep> {
         cost: None,
         age_min: None,
         barcodes: Vec::new(),
+        description: None,
     }];
     Some(StockTransferStep { at_ms: 1, lines })
 }

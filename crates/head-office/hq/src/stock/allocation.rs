@@ -190,6 +190,7 @@ fn allocate(
                 cost: None,
                 age_min: None,
                 barcodes: Vec::new(),
+                description: None,
             });
         }
 

@@ -85,6 +85,7 @@ impl Shop {
             cost: cost("30"),
             age_min: None,
             barcodes: Vec::new(),
+            description: None,
         }];
         let transfers = vec![StockTransfer {
             shipped: Some(StockTransferStep { at_ms: 1, lines }),
