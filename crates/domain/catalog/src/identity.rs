@@ -294,6 +294,11 @@ impl Item {
         self.selling.replaced_by.as_ref().filter(|_| self.archived)
     }
 
+    /// Returns whether the item is goods without a tax, which another store may have to charge.
+    pub fn is_untaxed_goods(&self) -> bool {
+        self.tax.is_untaxed() && !self.selling.gift_card && !self.selling.fee
+    }
+
     /// Returns whether two items share no word of their names and no barcode. Without barcodes, their prices must
     /// differ too.
     pub fn is_unrelated_to(&self, other: &Item) -> bool {

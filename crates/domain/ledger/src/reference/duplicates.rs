@@ -307,6 +307,15 @@ impl StoreView<'_> {
         namesake.into_iter().chain(tax).collect()
     }
 
+    /// Returns whether this store would charge a tax on a new item of its own in this item's category.
+    pub(super) fn would_tax(&self, item: &Item) -> bool {
+        let default = self.settings().defaults_of(&item.category()).tax;
+        let tax = default
+            .or_else(|| self.default_tax())
+            .and_then(|id| self.tax(&id));
+        tax.is_some_and(|it| it.rate != money::Rate::ZERO)
+    }
+
     /// Points out that a shipment joins an item with a lower minimum age than its sender asks for.
     pub(super) fn describe_lost_age(&self, shipped: &Item) -> Option<Note> {
         let own = self.item(shipped.replacement()?)?;

@@ -410,6 +410,11 @@ impl Rules<'_> {
                         None
                     };
                     notices.extend(store.describe_arrival(item, tax));
+
+                    if item.is_untaxed_goods() && store.would_tax(item) {
+                        let name = &item.description;
+                        notices.push(exception::ArrivedUntaxed { name }.note());
+                    }
                 }
 
                 if is_passed_on && old.is_none() {

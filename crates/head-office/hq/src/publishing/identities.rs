@@ -59,6 +59,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         review_uneven_defaults(change, state)?,
         review_last_manager(change, state)?,
         review_partial_adoptions(change, state)?,
+        review_untaxed_adoptions(&items, state),
         review_taken_codes(&items, state),
         review_namesakes(&items, state)?,
         review_taken_numbers(&items, state)?,
@@ -216,6 +217,21 @@ fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<N
 
     let questions = questions.into_iter().try_collect()?;
     Ok(distinct(questions).collect())
+}
+
+/// Asks about adopted items that take their store's exemption from tax to the others.
+fn review_untaxed_adoptions(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
+    if state.stores.len() < 2 {
+        return None;
+    }
+
+    let mut untaxed = items.iter().filter(|it| {
+        it.is_untaxed_goods() && it.id.is_from_a_store() && state.item(&it.id).is_none()
+    });
+
+    let name = &untaxed.next()?.description;
+    let count = 1 + untaxed.count();
+    Some(i18n::admin::SpreadsUntaxed { count, name }.note())
 }
 
 /// Says that an item brings a tax along, and names the stores that have no version of their own.

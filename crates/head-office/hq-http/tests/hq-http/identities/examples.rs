@@ -2489,3 +2489,28 @@ async fn adopting_a_second_item_with_one_number_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn somebody_hears_of_an_untaxed_item_that_reaches_another_store() {
+    for is_shipped in [false, true] {
+        with_chain(0, async |run| {
+            run.shops[0].import(&format!("{HEADER},tax\n7,Thing 5,9.00,,none"), run.now_ms);
+            let item = run.start_with("8,Thing 6,1.00,").await;
+
+            let told = if is_shipped {
+                run.transfer(0, 1, item).await;
+                run.sync_all().await;
+                run.shops[1].exceptions()
+            } else {
+                run.adopt(0, item).await;
+                run.questions.clone()
+            };
+
+            assert!(
+                told.contains("Thing 5") && told.contains("no tax"),
+                "{told}"
+            );
+        })
+        .await;
+    }
+}
