@@ -225,8 +225,8 @@ fn records_in(state: &ScopeState<'_>, writes: &[ScopedWrite]) -> Result<Vec<Reco
     state.check().map(|()| records)
 }
 
-/// Asks about the items that a withdrawal takes off sale or opens to younger buyers, and the managers whom it cannot remove. `before` has the
-/// records from before the withdrawal, and `state` those after it.
+/// Asks about the items that a withdrawal takes off sale or opens to younger buyers, the people whom it removes, and the
+/// managers whom it cannot remove. `before` has the records from before the withdrawal, and `state` those after it.
 fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
     if before.len() > LOOKUPS_MAX {
         state.load_catalog();
@@ -235,6 +235,7 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
     let mut ended = Vec::new();
     let mut unchecked = Vec::new();
     let mut managers = Vec::new();
+    let mut removed = Vec::new();
     for record in before {
         match record {
             Record::Item(old)
@@ -249,7 +250,14 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
             {
                 unchecked.push(&old.description);
             }
-            Record::Employee(old) if old.is_active_manager() => managers.push(&old.name),
+            Record::Employee(old) if !old.left => {
+                if old.is_active_manager() {
+                    managers.push(&old.name);
+                }
+                if state.employee(&old.id).is_none_or(|it| it.left) {
+                    removed.push(&old.name);
+                }
+            }
             _ => {}
         }
     }
@@ -281,6 +289,10 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
     if let Some(name) = unchecked.first() {
         let count = unchecked.len();
         questions.push(Question(i18n::admin::WithdrawsAge { count, name }.note()));
+    }
+    if let Some(name) = removed.first() {
+        let count = removed.len();
+        questions.push(Question(i18n::admin::WithdrawsStaff { count, name }.note()));
     }
     if !unmanaged.is_empty() {
         let question = i18n::admin::LastManager {

@@ -1604,7 +1604,10 @@ async fn a_withdrawal_asks_before_it_ends_sales_or_leaves_a_manager_in_office() 
             "employee_id,name,role,pin\n9,Ada,manager,5820",
             Some("Ada keeps a manager"),
         ),
-        ("employee_id,name,role,pin\n9,Ada,cashier,5820", None),
+        (
+            "employee_id,name,role,pin\n9,Ada,cashier,5820",
+            Some("are removed: 1, such as Ada"),
+        ),
         ("item_id,age_min\n8,21", Some("lowered or removed: 1")),
         ("item_id,price\n8,1.10", None),
     ] {
