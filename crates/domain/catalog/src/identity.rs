@@ -314,9 +314,10 @@ impl Item {
     pub fn is_named_like(&self, name: &str) -> bool {
         let names = [self.description.as_str(), name];
         let folded = names.map(fold_text);
-        let [one, other] = folded
-            .each_ref()
-            .map(|it| BTreeSet::from_iter(it.split_whitespace()));
+        let [one, other] = folded.each_ref().map(|name| {
+            let words = name.split(|c: char| !c.is_alphanumeric());
+            BTreeSet::from_iter(words.filter(|word| !word.is_empty()))
+        });
 
         one.is_subset(&other)
             || other.is_subset(&one)
@@ -396,6 +397,7 @@ mod tests {
 
         for (one, other, is_alike) in [
             ("Gin", "London gin", true),
+            ("Cap", "Cap, S", true),
             ("Red apples", "Apple, Gala", true),
             ("Tea", "Steak", false),
             ("Salt and pepper", "Mac and cheese", false),
