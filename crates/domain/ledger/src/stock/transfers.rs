@@ -175,15 +175,22 @@ impl Rules<'_> {
         copy: &StockTransfer,
         partner: StoreId,
     ) -> Result<bool> {
-        let was_shipped = known.shipped.is_some();
+        let earlier = known.shipped_lines().to_vec();
         let is_new = known.merge(copy, partner);
-        if was_shipped {
+        if known.shipped_lines() == earlier {
             return Ok(is_new);
         }
 
+        // A delivery note may have come first, and says less than head office's copy.
         let store = self.view();
-        let lines = known.shipped_lines().iter();
-        let notes = Vec::from_iter(lines.flat_map(|line| compare_with_sender(line, &store)));
+        let [told, mut notes] = [&earlier[..], known.shipped_lines()].map(|lines| {
+            Vec::from_iter(
+                lines
+                    .iter()
+                    .flat_map(|line| compare_with_sender(line, &store)),
+            )
+        });
+        notes.retain(|it| !told.contains(it));
         store.check_read_errors()?;
 
         if let Some(message) = summarize(notes.into_iter()) {

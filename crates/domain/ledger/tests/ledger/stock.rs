@@ -444,7 +444,11 @@ fn the_receiver_hears_of_a_barcode_that_only_the_sender_has() {
 
 #[test]
 fn the_receiver_hears_that_the_sender_has_turned_an_item_into_other_goods() {
-    for (sent, is_other) in [("Whole milk", false), ("Snow shovel", true)] {
+    for (sent, is_other, is_note_first) in [
+        ("Whole milk", false, false),
+        ("Snow shovel", true, false),
+        ("Snow shovel", true, true),
+    ] {
         let (mut store, mut a, _) = two_lanes();
         let milk = catalog::Item {
             description: "Milk".to_owned(),
@@ -454,6 +458,11 @@ fn the_receiver_hears_that_the_sender_has_turned_an_item_into_other_goods() {
         store.ingest(&[a.write(change_fact(&store, edit, 1, 1))]);
 
         let mut transfer = shipment(NORTH, STORE);
+        if is_note_first {
+            let mut received = transfer.clone();
+            received.received = step(10, None);
+            store.ingest_event(&mut a, recorded(received));
+        }
         transfer.shipped.as_mut().unwrap().lines[0].description = Some(sent.to_owned());
         store.ingest(&[a.write(news(transfer))]);
 
