@@ -134,6 +134,26 @@ async fn reprice_each_stores_item(browser: &Browser, chain: &Store, other: &Lane
     }
 }
 
+/// Imports one field of a customer whom a store has added.
+async fn complete_a_stores_customer(browser: &Browser, lane: &Lane) {
+    lane.sign_in_as(Role::Manager).await;
+    lane.run_commands("new customer 8000 name=Quillon_Fay phone=07700_9001234")
+        .await;
+    browser.expect_at("/customers/view?id=8000", "9001234");
+
+    browser.open("/items/import?purpose=customers");
+    browser.upload(
+        "emails.csv",
+        b"customer_id,name,email\n8000,Quillon Fay,fay@example.com\n",
+    );
+    browser
+        .click("Import these changes")
+        .expect("0 new, 1 changed");
+
+    browser.expect_at("/customers/view?id=8000", "fay@example.com");
+    browser.expect("9001234");
+}
+
 fn manage_programs(browser: &Browser) {
     submit(browser, "/admin/tokens", &[("name", "erp")]);
     let link = format!("/sign-in/link?token={}", secret(browser));
@@ -176,6 +196,7 @@ async fn a_regional_manager_sees_one_region_and_needs_approval() {
     browser.expect_at("/", "South 1 of 1");
     publish_promotion(&browser, lane, [&north_id, &south_id]);
     reprice_each_stores_item(&browser, &south, lane).await;
+    complete_a_stores_customer(&browser, lane).await;
 
     browser.open(&hq_link(&south));
     submit(&browser, "/admin/approvals", &[("limit", "1")]);

@@ -142,6 +142,11 @@ pub trait Reference {
     fn customer(&self, _id: &CustomerId) -> Option<Customer> {
         None
     }
+
+    /// At head office, returns the customers to whom stores have given a number.
+    fn stores_customers(&self, _number: &str) -> Vec<Customer> {
+        Vec::new()
+    }
     /// Returns the settings. They are shared through an `Arc` because every command needs them.
     fn settings(&self) -> Arc<Settings>;
 

@@ -1289,6 +1289,7 @@ row-note-one = { $note } (Zeile { $line }).
 row-note-many = { $note } ({ $rows } Zeilen, ab Zeile { $line }).
 row-more-notes = Es gibt weitere Hinweise: Korrigieren Sie diese hier und importieren Sie erneut
 row-shared-employee-number = mehrere Personen haben diese Nummer: Schreiben Sie eine von { $people } oder wählen Sie in der Zentrale die Filiale der Person
+row-shared-customer-number = mehrere Filialen haben einen Kunden mit dieser Nummer: Schreiben Sie eine von { $people }
 row-left-out = Die Angabe „{ $field }“ ist nicht lesbar und bleibt unverändert: { $hint }
 row-field-barcode = Barcode
 row-field-cost = Einkaufspreis

@@ -1322,6 +1322,7 @@ row-note-one = { $note } (line { $line }).
 row-note-many = { $note } ({ $rows } rows, from line { $line }).
 row-more-notes = There are more notes: correct these and import again
 row-shared-employee-number = several people have this number: write one of { $people }, or choose the person’s store at head office
+row-shared-customer-number = several stores have a customer with this number: write one of { $people }
 row-left-out = The { $field } is not understood and is left unchanged: { $hint }
 row-field-barcode = barcode
 row-field-cost = cost

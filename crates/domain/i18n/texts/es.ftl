@@ -1289,6 +1289,7 @@ row-note-one = { $note } (línea { $line }).
 row-note-many = { $note } ({ $rows } filas, desde la línea { $line }).
 row-more-notes = Hay más avisos: corrija estos y vuelva a importar
 row-shared-employee-number = varias personas tienen este número: escriba uno de { $people }, o elija en la central la tienda de la persona
+row-shared-customer-number = varias tiendas tienen un cliente con este número: escriba uno de { $people }
 row-left-out = El campo «{ $field }» no se entiende y queda sin cambios: { $hint }
 row-field-barcode = código de barras
 row-field-cost = coste

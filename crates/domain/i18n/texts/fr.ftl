@@ -1289,6 +1289,7 @@ row-note-one = { $note } (ligne { $line }).
 row-note-many = { $note } ({ $rows } lignes, à partir de la ligne { $line }).
 row-more-notes = Il y a d'autres remarques : corrigez celles-ci et importez de nouveau
 row-shared-employee-number = plusieurs personnes ont ce numéro : écrivez l’un de { $people }, ou choisissez au siège le magasin de la personne
+row-shared-customer-number = plusieurs magasins ont un client avec ce numéro : écrivez l’un de { $people }
 row-left-out = Le champ « { $field } » n'est pas compris et reste inchangé : { $hint }
 row-field-barcode = code-barres
 row-field-cost = coût

@@ -74,6 +74,11 @@ fn identify(
     row: &CustomerRow,
     in_stores: &NumberedInStores,
 ) -> Result<Vec<CustomerId>> {
+    // A whole record has been completed from the customer with its id, and would erase any other's fields.
+    if row.place.is_none() {
+        return Ok(vec![row.id.clone()]);
+    }
+
     let numbered = in_stores.with(&row.id);
     let Some(name) = row.fields.get(&CustomerField::Name) else {
         let is_stores = numbered.len() == 1 && load(tx, &row.id)?.is_none();

@@ -102,6 +102,7 @@ impl Purpose {
 
 /// Everything that a file's rows are compared with.
 struct Known {
+    is_head_office: bool,
     records: Arc<SiteRecords>,
     stock: Arc<SiteStock>,
     /// The customers that the file names.
@@ -213,6 +214,17 @@ impl Reference for Known {
         self.customers.get(id).cloned()
     }
 
+    fn stores_customers(&self, number: &str) -> Vec<Customer> {
+        if !self.is_head_office {
+            return Vec::new();
+        }
+
+        let prefix = CustomerId::prefix_for(number);
+        let from = self.customers.range(CustomerId(prefix.clone())..);
+        let numbered = from.take_while(|(id, _)| id.0.starts_with(&prefix));
+        numbered.map(|(_, customer)| customer.clone()).collect()
+    }
+
     fn has_stock(&self, item: &ItemId) -> bool {
         self.stock.of(item).milli.is_some()
     }
@@ -292,6 +304,7 @@ impl Upload {
     fn read(cx: &Cx, purpose: &'static Purpose, file: &[u8]) -> OfficeResult<Upload> {
         let csv = workbook::to_csv(file);
         let mut known = Known {
+            is_head_office: cx.site.is_head_office,
             records: cx.records()?,
             stock: cx.stock()?,
             customers: BTreeMap::new(),

@@ -75,6 +75,37 @@ impl RowPatch {
         self.set("employee_id", id.exact_code());
         Ok(())
     }
+
+    /// Replaces a customer's number with the code of the store's customer whom the row means, so that the row keeps
+    /// that customer's other fields. The name decides, and the chain's customer comes first.
+    pub(super) fn identify_customer(&mut self, store: &dyn Reference) -> Result<(), ImportProblem> {
+        let number = self.get("customer_id").to_owned();
+        let name = fold_text(self.get("name"));
+        let fits = |one: &Customer| name.is_empty() || fold_text(&one.name) == name;
+
+        let mut meant = store.stores_customers(&number);
+        meant.retain(fits);
+        if meant.is_empty()
+            || store
+                .customer(&number.as_str().into())
+                .is_some_and(|it| fits(&it))
+        {
+            return Ok(());
+        }
+
+        let [only] = &meant[..] else {
+            let people = meant
+                .iter()
+                .map(|it| format!("{} ({})", it.id.exact_code(), it.name));
+            let people = Vec::from_iter(people).join(", ");
+            return self.refuse(
+                "customer_id",
+                i18n::row::SharedCustomerNumber { people }.note(),
+            );
+        };
+        self.set("customer_id", only.id.exact_code());
+        Ok(())
+    }
 }
 
 impl Numbered<'_> {

@@ -73,6 +73,9 @@ impl Merger {
         if row.kind == ImportKind::Employees {
             row.identify_employee(store)
                 .map_err(|problem| vec![problem])?;
+        } else if row.kind == ImportKind::Customers {
+            row.identify_customer(store)
+                .map_err(|problem| vec![problem])?;
         }
 
         let description = row.is_complete().then(|| row.get("description").to_owned());
