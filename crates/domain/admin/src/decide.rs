@@ -140,8 +140,8 @@ fn try_decide(
 
     if !request.is_confirmed {
         let mut questions = review::review(actor, &change, &offers, state);
+        questions.extend(review::review_renamed_staff(&change, is_file, state));
         if is_file {
-            questions.extend(review::review_renamed_staff(&change, state));
             questions.extend(review::review_ended_terms(&change, state));
         } else {
             questions.extend(review::review_reused_item(&change, state));

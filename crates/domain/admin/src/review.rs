@@ -519,37 +519,37 @@ pub fn merge_effects<'a>(
     notes
 }
 
-/// Asks about a file that gives an employee's number to somebody else, who would share their history, and their PIN or
-/// their place.
-pub(crate) fn review_renamed_staff(change: &Change, state: &dyn AdminState) -> Option<Question> {
+/// Asks about a change that gives an employee's number to somebody else, who would share their history, and their PIN or
+/// their place. A form shows whom it renames, but not that a former employee's PIN is kept.
+pub(crate) fn review_renamed_staff(
+    change: &Change,
+    is_file: bool,
+    state: &dyn AdminState,
+) -> Option<Question> {
     change.records.iter().find_map(|record| {
-        let Record::Employee(new) = record else {
+        let Record::Employee(written) = record else {
             return None;
         };
-        let old = state.employee(&new.id)?;
+        let stored = state.employee(&written.id)?;
 
-        let [old_name, name] = [&old, new].map(|it| catalog::fold_text(&it.name));
-        let is_same_person = old_name.split_whitespace().next() == name.split_whitespace().next();
-        if is_same_person || old.pin_hash == crate::NO_PIN || new.left {
+        let [old, new] = [&stored, written].map(|it| catalog::fold_text(&it.name));
+        let is_same_person = old.split_whitespace().next() == new.split_whitespace().next();
+        if is_same_person || stored.pin_hash == crate::NO_PIN {
             return None;
         }
 
-        let [old_name, name] = [&old.name, &new.name];
-        if old.pin_hash == new.pin_hash {
-            Some(Question(
-                admin::RenamedEmployee {
-                    old: old_name,
-                    new: name,
-                }
-                .note(),
-            ))
+        let [old, new] = [&stored.name, &written.name];
+        let keeps_pin = stored.pin_hash == written.pin_hash;
+        let note = if stored.left && keeps_pin {
+            admin::RenamedLeaver { old, new }.note()
+        } else if !is_file || stored.left || written.left {
+            return None;
+        } else if keeps_pin {
+            admin::RenamedEmployee { old, new }.note()
         } else {
-            let question = admin::ReplacedEmployee {
-                old: old_name,
-                new: name,
-            };
-            (!old.left).then(|| Question(question.note()))
-        }
+            admin::ReplacedEmployee { old, new }.note()
+        };
+        Some(Question(note))
     })
 }
 

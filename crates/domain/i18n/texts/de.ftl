@@ -1189,6 +1189,7 @@ admin-regrouped-rules = Artikel, die eine andere Abteilung oder andere Merkmale 
 admin-regrouped-promotion = { $name } erhält eine andere Abteilung, Marke oder andere Merkmale. „{ $offer }“ gilt dann für diesen und ähnliche Artikel nicht mehr oder erstmals.
 admin-same-delivery = Dieselben Artikel und Mengen wurden bereits eingebucht: { $name }, { $day }. Der Abschluss bucht sie ein zweites Mal ein.
 admin-renamed-employee = { $old } wird zu { $new } und kann sich weiter mit derselben PIN anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
+admin-renamed-leaver = { $old } wird zu { $new }. Sobald { $new } wiederhergestellt ist, kann sich { $old } wieder mit der alten PIN anmelden. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
 admin-replaced-employee = { $old } wird zu { $new } und meldet sich mit der PIN aus der Datei an. Falls es zwei Personen sind, geben Sie { $new } eine andere Nummer.
 admin-reused-item = { $old } wird samt Bestand und Verkäufen zu { $new }. Filialen, die den Artikel geliefert bekommen haben, führen ihn weiter als { $old }. Falls es verschiedene Waren sind, legen Sie stattdessen einen neuen Artikel an.
 admin-card-number-taken = Neue Kunden, deren Nummern eine Filiale schon an andere vergeben hat: { $count }, etwa { $number }. In jeder anderen Filiale würden deren Karten die neuen Kunden auswählen. Geben Sie den neuen andere Nummern, oder schreiben Sie die Namen genau wie die Filiale, falls es dieselben Personen sind.

@@ -1220,6 +1220,7 @@ admin-regrouped-rules = Items that get another department or attributes, and wit
 admin-regrouped-promotion = { $name } gets another department, brand or attributes, so “{ $offer }” stops or starts applying to it and to similar items.
 admin-same-delivery = The same items and quantities have already been added to stock: { $name }, { $day }. Finishing adds them a second time.
 admin-renamed-employee = { $old } becomes { $new }, and can still sign in with the same PIN. If they are two people, give { $new } another number.
+admin-renamed-leaver = { $old } becomes { $new }. Once { $new } is restored, { $old } can sign in again with the old PIN. If they are two people, give { $new } another number.
 admin-replaced-employee = { $old } becomes { $new }, who signs in with the PIN in the file. If they are two people, give { $new } another number.
 admin-reused-item = { $old } becomes { $new }, with its stock and its sales. Any store that has received it in a shipment keeps it as { $old }. If they are different goods, add a new item instead.
 admin-card-number-taken = New customers whose numbers a store has already given to somebody else: { $count }, such as { $number }. In every other store, those people’s cards would select the new customers. Give the new ones other numbers, or write each name exactly as the store has it if they are the same people.

@@ -1189,6 +1189,7 @@ admin-regrouped-rules = Artículos que reciben otro departamento o atributos, y 
 admin-regrouped-promotion = { $name } recibe otro departamento, marca o atributos, por lo que «{ $offer }» deja de aplicarse o empieza a aplicarse a este artículo y a otros parecidos.
 admin-same-delivery = Los mismos artículos y cantidades ya se añadieron a las existencias: { $name }, { $day }. Al finalizar se añaden por segunda vez.
 admin-renamed-employee = { $old } pasa a ser { $new } y puede seguir entrando con el mismo PIN. Si son dos personas, asigne otro número a { $new }.
+admin-renamed-leaver = { $old } pasa a ser { $new }. En cuanto se restaure a { $new }, { $old } podrá volver a entrar con el PIN antiguo. Si son dos personas, asigne otro número a { $new }.
 admin-replaced-employee = { $old } pasa a ser { $new }, que entra con el PIN del archivo. Si son dos personas, asigne otro número a { $new }.
 admin-reused-item = { $old } pasa a ser { $new }, con sus existencias y sus ventas. Las tiendas que lo recibieron en un envío lo conservan como { $old }. Si son productos distintos, añada un artículo nuevo.
 admin-card-number-taken = Clientes nuevos cuyos números una tienda ya dio a otras personas: { $count }, como { $number }. En las demás tiendas, las tarjetas de esas personas seleccionarían a los clientes nuevos. Asigne otros números a los nuevos, o escriba cada nombre tal como lo tiene la tienda si son las mismas personas.

@@ -1189,6 +1189,7 @@ admin-regrouped-rules = Articles qui changent de rayon ou d’attributs, et donc
 admin-regrouped-promotion = { $name } change de rayon, de marque ou d’attributs : « { $offer } » cesse ou commence de s’appliquer à cet article et à ceux qui lui ressemblent.
 admin-same-delivery = Les mêmes articles et quantités ont déjà été ajoutés au stock : { $name }, { $day }. Terminer les ajoute une seconde fois.
 admin-renamed-employee = { $old } devient { $new } et peut toujours se connecter avec le même code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
+admin-renamed-leaver = { $old } devient { $new }. Dès que { $new } est rétabli, { $old } peut de nouveau se connecter avec l’ancien code PIN. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
 admin-replaced-employee = { $old } devient { $new }, qui se connecte avec le code PIN du fichier. S’il s’agit de deux personnes, donnez un autre numéro à { $new }.
 admin-reused-item = { $old } devient { $new }, avec son stock et ses ventes. Les magasins qui l’ont reçu dans un envoi le gardent comme { $old }. S’il s’agit de produits différents, créez plutôt un nouvel article.
 admin-card-number-taken = Nouveaux clients dont un magasin a déjà donné le numéro à quelqu’un d’autre : { $count }, comme { $number }. Dans tous les autres magasins, les cartes de ces personnes sélectionneraient les nouveaux clients. Donnez d’autres numéros aux nouveaux, ou écrivez chaque nom exactement comme le magasin s’il s’agit des mêmes personnes.

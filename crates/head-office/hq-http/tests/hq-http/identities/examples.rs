@@ -2517,3 +2517,20 @@ async fn somebody_hears_of_an_untaxed_item_that_reaches_another_store() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn giving_a_former_employees_number_and_pin_to_another_is_questioned() {
+    with_chain(0, async |run| {
+        run.start_with("7,Thing 5,1.00,").await;
+        run.publish("employee_id,name,role,pin\n10,Pat,cashier,6482".to_owned())
+            .await;
+        run.publish("employee_id,left\n10,yes".to_owned()).await;
+
+        run.publish("employee_id,name,role\n10,Nora,manager".to_owned())
+            .await;
+
+        let told = &run.questions;
+        assert!(told.contains("Pat can sign in again"), "{told}");
+    })
+    .await;
+}
