@@ -326,14 +326,15 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
     Ok((count > 0).then(|| question.note()))
 }
 
-/// Asks about new items that leave their tax or minimum age to each store, if only some have a default for it.
+/// Asks about new items that leave their tax or minimum age to the stores' own defaults, which others lack, if only
+/// because they open later.
 fn review_uneven_defaults(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
     let new = change.records.iter().filter_map(|record| match record {
         Record::Item(item) if !item.archived && !item.id.is_from_a_store() => Some(item),
         _ => None,
     });
     let new = Vec::from_iter(new.filter(|it| state.item(&it.id).is_none()));
-    if new.is_empty() || state.stores.len() < 2 {
+    if new.is_empty() || state.is_one_store() {
         return Ok(None);
     }
 
@@ -342,15 +343,16 @@ fn review_uneven_defaults(change: &Change, state: &ScopeState<'_>) -> Result<Opt
         settings.push((&store.name, state.of_store(store.store)?.settings));
     }
 
-    // Returns the stores that lack a default which others have.
+    // Returns the stores that lack a default, or `None` if all do.
     let lacking = |category: &Category, is_set: fn(CategoryDefaults) -> bool| {
-        let mut stores = Vec::from_iter(&settings);
-        stores.retain(|(_, it)| !is_set(it.defaults_of(category)));
-        if stores.len() == settings.len() {
-            stores.clear();
-        }
-        Vec::from_iter(stores.into_iter().map(|(name, _)| *name))
+        let stores = settings
+            .iter()
+            .filter(|(_, it)| !is_set(it.defaults_of(category)));
+        let names = Vec::from_iter(stores.map(|(name, _)| *name));
+        (names.len() < settings.len()).then_some(names)
     };
+    let has_tax = |it: CategoryDefaults| it.tax.is_some_and(|id| id.0 != TaxId::STANDARD);
+    let has_age = |it: CategoryDefaults| it.age_min.is_some_and(|years| years > 0);
 
     let taxed = change.writes.iter().filter(|it| it.states("tax"));
     let taxed = BTreeSet::from_iter(taxed.map(|it| it.key().1));
@@ -361,38 +363,26 @@ fn review_uneven_defaults(change: &Change, state: &ScopeState<'_>) -> Result<Opt
     for item in new {
         let [tax, age] = by_category
             .entry(item.category())
-            .or_insert_with_key(|category| {
-                [
-                    lacking(category, |it| {
-                        it.tax.is_some_and(|id| id.0 != TaxId::STANDARD)
-                    }),
-                    lacking(category, |it| it.age_min.is_some_and(|years| years > 0)),
-                ]
-            });
+            .or_insert_with_key(|it| [lacking(it, has_tax), lacking(it, has_age)]);
 
-        let tax = if taxed.contains(&item.id.0) {
-            &[][..]
-        } else {
-            &tax[..]
-        };
-        let age = if item.age_min.is_some() {
-            &[][..]
-        } else {
-            &age[..]
-        };
-        if !tax.is_empty() || !age.is_empty() {
+        let is_tax_open = item.tax.0 == TaxId::STANDARD && !taxed.contains(&item.id.0);
+        let tax = tax.as_ref().filter(|_| is_tax_open);
+        let age = age.as_ref().filter(|_| item.age_min.is_none());
+        if tax.is_some() || age.is_some() {
             count += 1;
-            first.get_or_insert_with(|| (item, list(tax.iter().chain(age).unique())));
+            first
+                .get_or_insert_with(|| (item, list(tax.into_iter().chain(age).flatten().unique())));
         }
     }
 
     Ok(first.map(|(item, stores)| {
-        i18n::admin::UnevenDefaults {
-            count,
-            name: &item.description,
-            stores,
+        let name = &item.description;
+        let question = i18n::admin::UnevenDefaults { count, name }.note();
+        if stores.is_empty() {
+            question
+        } else {
+            question.followed_by(i18n::admin::WithoutDefaults { stores }.note())
         }
-        .note()
     }))
 }
 

@@ -1747,7 +1747,8 @@ async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
             }
             let told = &run.questions;
             assert!(
-                told.contains("only some stores: 1, such as Thing 6"),
+                told.contains("their category: 1, such as Thing 6")
+                    && told.contains("lack them now"),
                 "{told}"
             );
             run.sync_all().await;
@@ -1760,7 +1761,7 @@ async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
             );
 
             run.publish(format!("{HEADER}\n10,Thing 7,9.00,")).await;
-            assert!(!run.questions.contains("only some stores"));
+            assert!(!run.questions.contains("own defaults"));
             run.publish("item_id,department\n10,Wine".to_owned()).await;
             assert!(
                 run.questions.contains("Thing 7 moves to a category"),
@@ -2531,6 +2532,32 @@ async fn giving_a_former_employees_number_and_pin_to_another_is_questioned() {
 
         let told = &run.questions;
         assert!(told.contains("Pat can sign in again"), "{told}");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_new_item_that_a_later_store_would_sell_without_an_age_check_is_questioned() {
+    with_chain(0, async |run| {
+        for shop in &mut run.shops {
+            let mut settings = catalog::Settings::clone(&shop.view().settings());
+            let beer = catalog::Category::new(&"beer".into(), None);
+            settings.categories.entry(beer).or_default().age_min = Some(21);
+            shop.edit(
+                Edit::new("owner", vec![Record::Settings(settings)]),
+                run.now_ms,
+            );
+        }
+        run.start_with("7,Thing 5,1.00,").await;
+
+        run.publish(format!("{HEADER},department\n9,Thing 6,9.00,,Beer"))
+            .await;
+
+        let told = &run.questions;
+        assert!(
+            told.contains("opens later") && !told.contains("lack them now"),
+            "{told}"
+        );
     })
     .await;
 }
