@@ -35,6 +35,8 @@ fn outcome_text(cx: &Cx, outcome: &PublishOutcome) -> String {
     let count = outcome.preview.stores.count;
     let mut sentences = vec![match (outcome.number, outcome.starts_ms) {
         _ if outcome.draft.is_some() => t!(cx, "publishing-needs-approval"),
+        // Customers change without a publication.
+        (None, _) if outcome.preview.new + outcome.preview.changed > 0 => String::new(),
         (None, _) => t!(cx, "publishing-unchanged"),
         (Some(_), Some(_)) => t!(cx, "publishing-scheduled-for", count = count),
         (Some(_), None) => t!(cx, "publishing-published-to", count = count),
