@@ -24,8 +24,8 @@ const LISTED_MAX: usize = 30;
 const STORE_QUESTIONS_MAX: usize = 20;
 /// The fields besides the price that decide what a customer pays, and who may buy.
 const TERMS: [&str; 4] = ["tax", "age_min", "deposit", "kit"];
-/// The fields that decide which goods an item is.
-const IDENTIFYING: [&str; 4] = [Record::CODES, "archived", "description", "sold_by"];
+/// The fields that decide which goods an item is. So does its unit, which is part of the price.
+const IDENTIFYING: [&str; 3] = [Record::CODES, "archived", "description"];
 
 /// Returns at most one question of each kind, with the number of cases and the first of them.
 pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Question>> {
@@ -38,12 +38,15 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
             .filter(identifies)
             .map(RecordWrite::key),
     );
-    let records = Vec::from_iter(
-        change
-            .records
-            .iter()
-            .filter(|it| written.contains(&it.key())),
-    );
+    let changes_unit = |record: &Record| match record {
+        Record::Item(new) => state
+            .item(&new.id)
+            .is_some_and(|old| old.sold_by != new.sold_by),
+        _ => false,
+    };
+    let records = change.records.iter();
+    let records =
+        Vec::from_iter(records.filter(|it| written.contains(&it.key()) || changes_unit(it)));
 
     // A repeated catalog changes few items, and the others need no query.
     let items = Vec::from_iter(records.iter().filter_map(|record| match record {

@@ -2561,3 +2561,21 @@ async fn a_new_item_that_a_later_store_would_sell_without_an_age_check_is_questi
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_new_unit_that_merges_a_stores_item_is_questioned() {
+    with_chain(0, async |run| {
+        run.shops[0].import(
+            "item_id,description,price,sold_by\n7,Thing 5,0.60,lb",
+            run.now_ms,
+        );
+        run.start_with("8,Thing 6,1.00,").await;
+        run.publish(format!("{HEADER}\n7,Thing 5,0.25,")).await;
+
+        run.publish("item_id,sold_by\n7,lb".to_owned()).await;
+
+        let told = &run.questions;
+        assert!(told.contains("They will be replaced"), "{told}");
+    })
+    .await;
+}
