@@ -48,6 +48,20 @@ macro_rules! values {
 
         #[allow(unused_parens, clippy::clone_on_copy, reason = "fields differ in their number and types of members")]
         impl $name {
+            /// Returns `names` as they are. A constant that is built with this does not compile if it misspells a field.
+            ///
+            /// # Panics
+            ///
+            /// Panics if one of the names is not a field.
+            pub const fn fields<const N: usize>(names: [&'static str; N]) -> [&'static str; N] {
+                let mut index = 0;
+                while index < N {
+                    assert!($(names[index].eq_ignore_ascii_case($field))||*, "no such field");
+                    index += 1;
+                }
+                names
+            }
+
             pub fn field(&self) -> &'static str {
                 match self {
                     $(Self::$variant(_) => $field,)*

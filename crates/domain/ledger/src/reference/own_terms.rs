@@ -6,14 +6,16 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{CategoryDefaults, Item, ProductId, Record, Reference, Settings, StatedTerms};
+use catalog::{
+    CategoryDefaults, Item, ItemValue, ProductId, Record, Reference, Settings, StatedTerms,
+};
 use itertools::Itertools;
 
 use super::slots::Writer;
 use crate::{Counterpart, Result, StoreView};
 
 /// The fields that a new variant takes from the others.
-const TERMS: [&str; 4] = ["tax", "age_min", "deposit", "attributes"];
+const TERMS: [&str; 4] = ItemValue::fields(["tax", "age_min", "deposit", "attributes"]);
 
 impl StoreView<'_> {
     /// Fills in the terms of new items, each of which comes with a test for the fields that head office has stated. A

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Change, Question};
 use catalog::{
-    Category, CategoryDefaults, Employee, Item, ItemId, PromotionSection, Record, RecordId,
-    RecordSection, RecordWrite, Reference, TaxCategory, TaxId, fold_text,
+    Category, CategoryDefaults, Employee, Item, ItemId, ItemValue, PromotionSection, Record,
+    RecordId, RecordSection, RecordWrite, Reference, TaxCategory, TaxId, fold_text,
 };
 use i18n::Note;
 use itertools::Itertools;
@@ -23,9 +23,9 @@ const LISTED_MAX: usize = 30;
 /// The number of questions about the rules of single stores.
 const STORE_QUESTIONS_MAX: usize = 20;
 /// The fields besides the price that decide what a customer pays, and who may buy.
-const TERMS: [&str; 4] = ["tax", "age_min", "deposit", "kit"];
+const TERMS: [&str; 4] = ItemValue::fields(["tax", "age_min", "deposit", "kit"]);
 /// The fields that decide which goods an item is. So does its unit, which is part of the price.
-const IDENTIFYING: [&str; 3] = [Record::CODES, "archived", "description"];
+const IDENTIFYING: [&str; 3] = ItemValue::fields([Record::CODES, "archived", "description"]);
 
 /// Returns at most one question of each kind, with the number of cases and the first of them.
 pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Question>> {

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use admin::Question;
-use catalog::{Record, RecordSection, Reference, TaxId};
+use catalog::{ItemValue, Record, RecordSection, Reference, TaxId};
 use itertools::Itertools;
 
 use super::slots::ScopedWrite;
@@ -13,7 +13,7 @@ use super::state::ScopeState;
 use crate::Result;
 
 /// The fields of an item that decide what a customer pays, and who may buy it.
-const TERMS: [&str; 4] = [Record::PRICE, "tax", "age_min", "deposit"];
+const TERMS: [&str; 4] = ItemValue::fields([Record::PRICE, "tax", "age_min", "deposit"]);
 /// The number of the stores' own records that are examined. Any others get one general question.
 const EXAMINED_MAX: usize = 5000;
 

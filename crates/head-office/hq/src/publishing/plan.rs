@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
 use catalog::{
-    Item, Layer, LayerWrite, Recall, Record, RecordKey, RecordSection, RecordWrite, Reference,
-    SlotAction, TaxId,
+    Item, ItemValue, Layer, LayerWrite, Recall, Record, RecordKey, RecordSection, RecordWrite,
+    Reference, SlotAction, TaxId,
 };
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -184,7 +184,7 @@ fn drop_blank_terms(
     before: Option<&Record>,
     earlier: &[&ScopedWrite],
 ) -> bool {
-    const TERMS: [&str; 10] = [
+    const TERMS: [&str; 10] = ItemValue::fields([
         "age_min",
         "deposit",
         "attributes",
@@ -195,7 +195,7 @@ fn drop_blank_terms(
         "ask_serial",
         "by_lot",
         "not_returnable",
-    ];
+    ]);
 
     let Some(after) = new.record.apply(before) else {
         return false;
