@@ -52,7 +52,7 @@ fn try_decide(
     };
 
     resolve_numbers(&mut writes, is_file, state);
-    if state.is_one_store() {
+    if state.is_one_store() && writes.iter().any(|it| it.key().0 == RecordSection::Taxes) {
         writes.extend(taxes::follow_twins(&writes, &state.taxes()));
     }
 
