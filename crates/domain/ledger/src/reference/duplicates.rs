@@ -326,6 +326,20 @@ impl StoreView<'_> {
         (own.age_min < shipped.age_min).then(|| note.note())
     }
 
+    /// Returns the items that have a change which has yet to start. A merge does not pass such a change on.
+    pub fn scheduled_items(&self) -> Result<BTreeSet<ItemId>> {
+        let mut items = BTreeSet::new();
+        for id in self.scheduled_change_sets()? {
+            let set = self.scheduled_change_set(&id)?;
+            for change in set.into_iter().flat_map(|it| it.changes) {
+                if let Record::Item(item) = change.record {
+                    items.insert(item.id);
+                }
+            }
+        }
+        Ok(items)
+    }
+
     /// Returns each of the store's own items that waits to be merged, with the chain's item.
     fn duplicates(&self) -> Result<BTreeMap<ItemId, (Item, Item)>> {
         let mut candidates = BTreeSet::new();

@@ -34,9 +34,11 @@ impl StoreView<'_> {
 
         for (item, is_stated) in new {
             // The merge passes on all terms, but it follows later, and the item is on sale at once.
-            let merged_age = self
-                .age_of_duplicates(item)?
-                .filter(|_| !is_stated("age_min"));
+            let merged_age = if is_stated("age_min") {
+                None
+            } else {
+                self.age_of_duplicates(item)?
+            };
             item.age_min = merged_age.or(item.age_min);
             let is_stated =
                 |field| is_stated(field) || (field == "age_min" && merged_age.is_some());

@@ -137,18 +137,6 @@ impl JoinReview {
             admin::keep_unstated_terms(own, chains, taxed.contains(&chains.id.0));
         }
 
-        let mut scheduled = BTreeSet::new();
-        for id in store.scheduled_change_sets()? {
-            let changes = store
-                .scheduled_change_set(&id)?
-                .into_iter()
-                .flat_map(|set| set.changes);
-            scheduled.extend(changes.filter_map(|it| match it.record {
-                Record::Item(item) => Some(item.id),
-                _ => None,
-            }));
-        }
-
         let published_tax = |id: &TaxId| {
             changes.iter().find_map(|it| match &it.record {
                 Record::Tax(tax) if tax.id == *id => Some(tax.clone()),
@@ -168,6 +156,7 @@ impl JoinReview {
                 .or_else(|| kept_tax(id))
                 .or_else(|| published_tax(id))
         };
+        let scheduled = store.scheduled_items()?;
         review.merge_effects =
             admin::merge_effects(&review.duplicates, &scheduled, &|_, id| tax_of(id));
 
