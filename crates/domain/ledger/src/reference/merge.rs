@@ -346,6 +346,7 @@ impl Rules<'_> {
     ) -> Result<Vec<Conflict>> {
         let mut conflicts = Vec::new();
         let mut notices = Vec::new();
+        let mut duplicates = Vec::new();
         let mut new_items = 0;
         let mut new_taxes = BTreeSet::new();
         let mut named_taxes = BTreeSet::new();
@@ -452,13 +453,12 @@ impl Rules<'_> {
                     let is_news = |it: &Counterpart| {
                         !is_first_publication || matches!(it, Counterpart::Namesake { .. })
                     };
-                    notices.extend(
-                        store
-                            .counterparts(item)?
-                            .into_iter()
-                            .filter(is_news)
-                            .map(|it| it.describe(item)),
-                    );
+                    for counterpart in store.counterparts(item)?.into_iter().filter(is_news) {
+                        notices.push(counterpart.describe(item));
+                        if let Counterpart::Duplicate(own) = counterpart {
+                            duplicates.push(own);
+                        }
+                    }
                 }
 
                 let codes = codes_revision(&history);
@@ -481,6 +481,19 @@ impl Rules<'_> {
                 self.apply_conflict_rules(&new)?;
                 settings = new.into();
             }
+        }
+
+        // Head office asks about this too, but cannot know what a store has scheduled while it was offline.
+        if !duplicates.is_empty() {
+            let scheduled = self.view().scheduled_items()?;
+            duplicates.retain(|own| scheduled.contains(&own.id));
+        }
+        if let Some(first) = duplicates.first() {
+            let dropped = i18n::admin::DropsScheduled {
+                count: duplicates.len(),
+                name: &first.description,
+            };
+            notices.insert(0, dropped.note());
         }
 
         self.report_needed_taxes(&needed_taxes, &new_taxes, set)?;

@@ -2,7 +2,6 @@
 //!
 //! [`admin::decide()`] sees only the records that a whole scope has. These questions need those of single stores.
 
-use ledger::StoreId;
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Change, Question};
@@ -721,23 +720,21 @@ fn review_merges(items: &[&Item], change: &Change, state: &ScopeState<'_>) -> Re
         .note()
     });
 
-    let has_merged_item = |store: &StoreId| {
-        let tag = store.tag();
-        merged.iter().any(|(own, _)| tag.owns(&own.id))
-    };
     let mut scheduled = BTreeSet::new();
     let mut regrouping = Vec::new();
-    for store in state
-        .stores
-        .iter()
-        .map(|it| it.store)
-        .filter(has_merged_item)
-    {
-        scheduled.append(&mut state.scheduled_items(store)?);
+    for store in &state.stores {
+        let tag = store.store.tag();
+        let of_store = Vec::from_iter(merged.iter().filter(|(own, _)| tag.owns(&own.id)));
+        if of_store.is_empty() {
+            continue;
+        }
 
-        let of_store = merged.iter().filter(|(own, _)| store.tag().owns(&own.id));
-        let pairs = of_store.map(|(own, chains)| (own.clone(), admin::regrouped(own, chains)));
-        let own = state.of_store(store)?;
+        scheduled.extend(state.scheduled_items(store, of_store.iter().map(|(own, _)| &own.id))?);
+
+        let pairs = of_store
+            .iter()
+            .map(|(own, chains)| (own.clone(), admin::regrouped(own, chains)));
+        let own = state.of_store(store.store)?;
         regrouping.extend(admin::review_regrouping(
             &pairs.collect_vec(),
             &own.settings,

@@ -519,26 +519,29 @@ impl<'a> ScopeState<'a> {
         Ok(adopted)
     }
 
-    /// Returns the items for which a store, or a publication to only that store, has a change that has yet to start.
-    pub fn scheduled_items(&self, store: StoreId) -> Result<BTreeSet<ItemId>> {
+    /// Returns those of a store's `items` that have a change which has yet to start there, whoever has scheduled it.
+    pub fn scheduled_items<'i>(
+        &self,
+        store: &ScopeStore,
+        items: impl Iterator<Item = &'i ItemId>,
+    ) -> Result<BTreeSet<ItemId>> {
         let section = RecordSection::Items;
-        let sql = "SELECT id FROM store_write WHERE store = $1 AND section = $2 AND schedule <> 0 AND ms > $3";
-        let mut items = self
-            .tx
-            .query(sql, params![store, section, self.now_ms], ItemId)?;
+        let keys = BTreeSet::from_iter(items.map(|id| (section, indexable(&id.0))));
 
-        let sql = "SELECT body FROM published_write WHERE scope = $1 AND section = $2 AND replaced_by = 0";
-        let scope = String::from(PublishScope::Store(store));
-        let zone = ScopeStore::load(self.tx, store)?.time_zone;
-        for write in self
-            .tx
-            .decode::<ScopedWrite>(sql, params![scope, section])?
-        {
-            if write.is_set() && write.write.in_zone(&zone).ms > self.now_ms {
-                items.push(ItemId(write.key.1));
+        let sql = "SELECT id FROM store_write WHERE store = $1 AND section = $2 AND schedule <> 0 AND ms > $3";
+        let mut scheduled =
+            self.tx
+                .query(sql, params![store.store, section, self.now_ms], ItemId)?;
+        scheduled.retain(|id| keys.contains(&(section, id.0.clone())));
+
+        for write in slots::standing(self.tx, &keys)?.into_values().flatten() {
+            let starts_ms = write.write.in_zone(&store.time_zone).ms;
+            let is_pending = write.write.starts.is_some() && starts_ms > self.now_ms;
+            if is_pending && write.is_set() && store.scopes().contains(&write.scope) {
+                scheduled.push(ItemId(write.key.1));
             }
         }
-        Ok(BTreeSet::from_iter(items))
+        Ok(BTreeSet::from_iter(scheduled))
     }
 
     /// Returns each of the scope's stores that has written one of these records itself, with that record's key.

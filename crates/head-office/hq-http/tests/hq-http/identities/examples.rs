@@ -779,23 +779,57 @@ async fn an_adopted_item_keeps_following_its_own_stores_tax() {
 
 #[tokio::test]
 async fn a_merge_names_the_scheduled_price_that_it_drops() {
-    with_chain(0, async |run| {
-        let barcode = BARCODES[0];
-        run.start_with(&format!("7,Thing 0,6.00,{barcode}")).await;
-        let mut request =
-            PublishRequest::of_files("Ada", rows("item_id,price,valid_from\n7,7.00,2040-01-01"));
-        request.scopes = vec![PublishScope::Store(run.shops[0].id())];
-        run.submit(request).await;
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    enum Scheduler {
+        HeadOfficeForStore,
+        HeadOfficeForChain,
+        Store,
+        OfflineStore,
+    }
+    use Scheduler::{HeadOfficeForChain, HeadOfficeForStore, OfflineStore, Store};
 
-        run.publish(format!("{HEADER}\n9,Thing 0,6.00,{barcode}"))
-            .await;
-        assert!(
-            run.questions.contains("no longer start: 1"),
-            "{}",
-            run.questions
-        );
-    })
-    .await;
+    for scheduler in [HeadOfficeForStore, HeadOfficeForChain, Store, OfflineStore] {
+        with_chain(0, async |run| {
+            let barcode = BARCODES[0];
+            let item = run.start_with(&format!("7,Thing 0,6.00,{barcode}")).await;
+
+            if matches!(scheduler, Store | OfflineStore) {
+                let raised = Item {
+                    price: money::Money::from_minor(700, Currency::USD),
+                    ..item
+                };
+                let edit = Edit {
+                    starts_ms: Some(run.now_ms + 86_400_000),
+                    ..Edit::new("owner", vec![Record::Item(raised)])
+                };
+                run.shops[0].edit(edit, run.now_ms);
+            } else {
+                let csv = format!("item_id,price,valid_from\n{},7.00,2040-01-01", item.id);
+                let mut request = PublishRequest::of_files("Ada", rows(&csv));
+                if scheduler == HeadOfficeForStore {
+                    request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+                }
+                run.submit(request).await;
+            }
+            if scheduler != OfflineStore {
+                run.sync_all().await;
+            }
+
+            run.publish(format!("{HEADER}\n9,Thing 0,6.00,{barcode}"))
+                .await;
+            run.sync_all().await;
+
+            let warning = "no longer start: 1";
+            assert_eq!(
+                run.questions.contains(warning),
+                scheduler != OfflineStore,
+                "{scheduler:?}: {}",
+                run.questions
+            );
+            assert!(run.shops[0].exceptions().contains(warning), "{scheduler:?}");
+        })
+        .await;
+    }
 }
 
 #[tokio::test]
