@@ -28,24 +28,13 @@ const IDENTIFYING: [&str; 3] = ItemValue::fields([Record::CODES, "archived", "de
 
 /// Returns at most one question of each kind, with the number of cases and the first of them.
 pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Question>> {
-    let identifies =
-        |it: &&RecordWrite| it.creates() || IDENTIFYING.iter().any(|field| it.states(field));
-    let written = BTreeSet::from_iter(
-        change
-            .writes
-            .iter()
-            .filter(identifies)
-            .map(RecordWrite::key),
-    );
-    let changes_unit = |record: &Record| match record {
-        Record::Item(new) => state
-            .item(&new.id)
-            .is_some_and(|old| old.sold_by != new.sold_by),
-        _ => false,
-    };
+    let written = change
+        .writes
+        .iter()
+        .filter(|it| it.creates() || identifies(it, state));
+    let written = BTreeSet::from_iter(written.map(RecordWrite::key));
     let records = change.records.iter();
-    let records =
-        Vec::from_iter(records.filter(|it| written.contains(&it.key()) || changes_unit(it)));
+    let records = Vec::from_iter(records.filter(|it| written.contains(&it.key())));
 
     // A repeated catalog changes few items, and the others need no query.
     let items = Vec::from_iter(records.iter().filter_map(|record| match record {
@@ -78,6 +67,17 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         .chain(notes.into_iter().flatten())
         .map(Question)
         .collect())
+}
+
+/// Returns whether a write may change which goods an item is.
+fn identifies(write: &RecordWrite, state: &ScopeState<'_>) -> bool {
+    let changes_unit = |id, value: &ItemValue| match value {
+        ItemValue::Price((.., unit)) => state.item(id).is_some_and(|old| old.sold_by != *unit),
+        _ => false,
+    };
+
+    IDENTIFYING.iter().any(|field| write.states(field))
+        || matches!(write, RecordWrite::Item(id, values) if values.iter().any(|it| changes_unit(id, it)))
 }
 
 fn is_new_or_relabeled(item: &Item, state: &ScopeState<'_>) -> bool {
@@ -1057,7 +1057,7 @@ pub(super) fn follow_pending_merges(
     let mut ids = Vec::new();
     let mut items = Vec::new();
     for write in writes {
-        let identifies = IDENTIFYING.iter().any(|it| write.states(it));
+        let identifies = identifies(write, state);
         if let RecordWrite::Item(id, _) = write
             && !identifies
             && id.is_from_a_store()
