@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use admin::Question;
 use catalog::{ItemValue, Record, RecordSection, Reference, TaxId};
+use i18n::Note;
 use itertools::Itertools;
 
 use super::slots::ScopedWrite;
@@ -16,6 +17,8 @@ use crate::Result;
 const TERMS: [&str; 4] = ItemValue::fields([Record::PRICE, "tax", "age_min", "deposit"]);
 /// The number of the stores' own records that are examined. Any others get one general question.
 const EXAMINED_MAX: usize = 5000;
+/// The number of kinds of replaced values that get a question of their own.
+const QUESTIONS_MAX: usize = 20;
 
 /// Returns the fields that a write states. Even a value that head office merely repeats overrules the stores.
 fn stated_fields(new: &ScopedWrite) -> Vec<&'static str> {
@@ -29,7 +32,7 @@ fn stated_fields(new: &ScopedWrite) -> Vec<&'static str> {
     stated.copied().collect()
 }
 
-/// Returns how far a value falls. The question names the largest fall in each field.
+/// Returns how far a value falls. The question names the largest fall of each kind.
 fn fall(field: &str, old: &Record, new: &Record) -> i64 {
     let value = |record: &Record| match (record, field) {
         (Record::Item(item), Record::PRICE) => item.price.minor(),
@@ -52,6 +55,16 @@ fn describe(record: &Record, store: &ScopeState<'_>) -> [String; 2] {
         }
         Record::Tax(tax) => [tax.name.clone(), tax.rate.to_string()],
         other => [other.key().1, String::new()],
+    }
+}
+
+fn describe_field(record: &Record, field: &str, store: &ScopeState<'_>) -> String {
+    match record {
+        Record::Item(item) if field == "tax" => store
+            .tax(&item.tax)
+            .map_or_else(|| item.tax.0.clone(), |it| it.name),
+        Record::Tax(tax) => tax.name.clone(),
+        other => other.field_value(field),
     }
 }
 
@@ -119,8 +132,14 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
                 if before != after && old.field_value(field) != new.field_value(field) {
                     let example =
                         [&store.stores[0].name, &name, &before, &after].map(String::clone);
+                    // Prices are all different, but one example must not stand for items with other terms.
+                    let kind = if *field == Record::PRICE {
+                        None
+                    } else {
+                        Some([&old, &new].map(|it| describe_field(it, field, &store)))
+                    };
                     replaced
-                        .entry(*field)
+                        .entry((*field, kind))
                         .or_default()
                         .push((fall(field, &old, &new), example));
                 }
@@ -145,5 +164,11 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
     });
     let rest =
         (unexamined > 0).then(|| i18n::admin::MayReplaceOwnValues { count: unexamined }.note());
-    Ok(found.dedup().chain(rest).map(Question).collect())
+
+    let mut notes = Vec::from_iter(found.unique_by(Note::to_string));
+    if notes.len() > QUESTIONS_MAX {
+        let count = notes.split_off(QUESTIONS_MAX).len();
+        notes.push(i18n::admin::MoreQuestions { count }.note());
+    }
+    Ok(notes.into_iter().chain(rest).map(Question).collect())
 }

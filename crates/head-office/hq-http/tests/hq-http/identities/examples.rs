@@ -2613,3 +2613,27 @@ async fn a_new_unit_that_merges_a_stores_item_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn each_kind_of_own_term_that_a_publication_replaces_is_named() {
+    with_chain(0, async |run| {
+        run.start_with("1,Thing 1,1.00,").await;
+        run.publish(format!(
+            "{HEADER}\n7,Thing 7,6.00,\n8,Thing 8,6.00,\n9,Thing 9,6.00,"
+        ))
+        .await;
+        run.sync_all().await;
+
+        let shop = &mut run.shops[0];
+        shop.import("tax_id,name,rate\nt2,Liquor,12\nt3,Food,2", run.now_ms);
+        shop.import("item_id,tax\n7,t3\n8,t2\n9,t3", run.now_ms);
+        run.sync_all().await;
+
+        run.publish("item_id,tax\n7,none\n8,none\n9,none".to_owned())
+            .await;
+        for tax in ["Liquor 12%", "Food 2%"] {
+            assert!(run.questions.contains(tax), "{}", run.questions);
+        }
+    })
+    .await;
+}
