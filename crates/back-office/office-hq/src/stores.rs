@@ -330,6 +330,11 @@ fn renew(cx: &Cx) -> PageResult {
 }
 
 fn show_code(cx: &Cx, name: String, region: String, store: Option<StoreId>) -> PageResult {
+    let warnings = match store {
+        Some(_) => Vec::new(),
+        None => wait(head_office(cx).review_new_store(&region, now_ms()))?,
+    };
+
     let offer = EnrollmentOffer {
         name,
         region,
@@ -340,7 +345,12 @@ fn show_code(cx: &Cx, name: String, region: String, store: Option<StoreId>) -> P
     let expires_ms =
         wait(head_office(cx).issue_enrollment_code(&actor(cx), offer, &secret, now_ms()))?;
     let code = EnrollmentCode::new(chain(cx).services.address().clone(), secret).to_string();
-    let hint = html! { p { (t!(cx, "stores-code-hint", time = cx.when(expires_ms))) } (qr_code(&code, &title)?) };
+
+    let hint = html! {
+        @for warning in &warnings { (cx.notice(Tint::Warn, warning.localize(cx.locale))) }
+        p { (t!(cx, "stores-code-hint", time = cx.when(expires_ms))) }
+        (qr_code(&code, &title)?)
+    };
     secret_page(cx, title, hint, &code, "/stores")
 }
 

@@ -1200,6 +1200,7 @@ admin-access-only-here = This changes { $name }’s access only in this store. I
 admin-misses-store-defaults = { $name } moves to a category for which { $store } has its own tax or minimum age, and does not get them. Choose that store afterward, and set them for the item.
 admin-uneven-defaults = New items that take their tax or minimum age from the stores’ own defaults for their category: { $count }, such as { $name }. In a store without such defaults, including any that opens later, they may get the standard tax and no age check. To avoid that, enter both for the items, or set the category’s defaults for all stores.
 admin-without-defaults = These stores lack them now: { $stores }.
+admin-new-store-lacks-terms = Items that other stores sell on terms of their own ({ $terms }): { $count }, such as { $names }. Head office has not published those terms, so a store that does not have them itself will charge its standard tax, and will not check the age or charge the deposit. Set them for all stores or in the new store before it opens.
 admin-withdraws-items = Items that go off sale: { $count }, such as { $name }. Stores keep their stock, but cannot sell it, or any kit that contains it. A store that had an item before the chain did goes on selling it on its own terms.
 admin-withdraws-staff = Employees who are removed: { $count }, such as { $name }. A store that has added one of them itself keeps them.
 admin-withdraws-age = Items whose minimum age is lowered or removed: { $count }, such as { $name }.

@@ -12,6 +12,7 @@ mod effects;
 mod files;
 mod identities;
 mod log;
+mod opening;
 mod overrides;
 mod pilots;
 mod plan;

@@ -75,6 +75,10 @@ pub fn enroll(args: &HqEnrollArgs) -> Result<Report> {
             code.address().url()
         );
     }
+    for warning in &issued.warnings {
+        eprintln!("Warning: {warning}");
+    }
+
     Ok(Report::success(&issued.code, json!(issued)))
 }
 

@@ -42,6 +42,8 @@ pub struct EnrollmentCodeRequest {
 pub struct IssuedEnrollmentCode {
     pub code: String,
     pub expires_ms: u64,
+    /// The terms of sale that only the older stores have, and that a new store would lack.
+    pub warnings: Vec<String>,
 }
 
 /// A request to revoke keys permanently. It must have either `lane` or `all_lanes`.
@@ -176,6 +178,12 @@ async fn issue(
         state.address.fingerprint()
     };
     let address = HqAddress::new(url, fingerprint).map_err(Problem::bad_request)?;
+
+    let warnings = match offer.store {
+        Some(_) => Vec::new(),
+        None => state.hq.review_new_store(&offer.region, now_ms()).await?,
+    };
+
     let secret = random_bytes()?;
     let issued = state
         .hq
@@ -183,6 +191,7 @@ async fn issue(
     Ok(Json(IssuedEnrollmentCode {
         expires_ms: issued.await?,
         code: EnrollmentCode::new(address, secret).to_string(),
+        warnings: warnings.iter().map(|it| it.0.to_string()).collect(),
     }))
 }
 

@@ -113,6 +113,12 @@ impl<'a> ScopeState<'a> {
         ScopeState::of_stores(tx, scope, ScopeStore::in_scope(tx, scope)?, now_ms)
     }
 
+    /// Returns what has been published for a store in `region` that has nothing of its own yet.
+    pub fn of_new_store(tx: &'a Tx<'a>, region: &str, now_ms: u64) -> Result<ScopeState<'a>> {
+        let scope = PublishScope::Region(region.to_owned());
+        ScopeState::of_stores(tx, &scope, Vec::new(), now_ms)
+    }
+
     fn of_stores(
         tx: &'a Tx<'a>,
         scope: &PublishScope,

@@ -49,6 +49,12 @@ impl Run {
             .collect()
     }
 
+    /// Returns what head office is told when it adds a store.
+    async fn review_of_new_store(&self) -> String {
+        let warnings = self.hq.review_new_store("", self.now_ms).await.unwrap();
+        warnings.iter().map(|it| it.0.to_string()).collect()
+    }
+
     fn price_in(&self, shop: usize, label: &str) -> Option<i64> {
         let item = self.shops[shop].scan(label)?;
         (!item.archived).then_some(item.price.minor())
@@ -2636,4 +2642,43 @@ async fn each_kind_of_own_term_that_a_publication_replaces_is_named() {
         }
     })
     .await;
+}
+
+#[tokio::test]
+async fn head_office_hears_of_each_term_that_a_new_store_would_lack() {
+    let barcode = BARCODES[0];
+    let chains = format!("{HEADER},department\n9,Thing 0,6.00,{barcode},wine");
+
+    for (column, cell, shown) in [
+        ("age_min", "21", "21+"),
+        ("deposit", "0.10", "0.10"),
+        ("tax", "t2", "Liquor 12%"),
+    ] {
+        for is_merged in [true, false] {
+            with_chain(0, async |run| {
+                run.shops[0].import("tax_id,name,rate\nt2,Liquor,12", run.now_ms);
+                if is_merged {
+                    let own = format!("{HEADER},{column}\n7,Thing 0,6.00,{barcode},{cell}");
+                    run.shops[0].import(&own, run.now_ms);
+                }
+                run.start_with("1,Thing 1,1.00,").await;
+                run.publish(chains.clone()).await;
+                run.sync_all().await;
+
+                if !is_merged {
+                    assert_eq!(run.review_of_new_store().await, "");
+                    run.shops[0].import(&format!("item_id,{column}\n9,{cell}"), run.now_ms);
+                    run.sync_all().await;
+                }
+
+                let warnings = run.review_of_new_store().await;
+                assert!(warnings.contains(shown), "{is_merged}: {warnings}");
+                assert!(warnings.contains("1, such as Thing 0"), "{warnings}");
+
+                run.publish(format!("item_id,{column}\n9,{cell}")).await;
+                assert_eq!(run.review_of_new_store().await, "");
+            })
+            .await;
+        }
+    }
 }

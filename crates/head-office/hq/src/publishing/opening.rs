@@ -1,0 +1,114 @@
+//! Finds the terms of sale that a new store would lack, because only the older stores have set them.
+//!
+//! A store keeps its own minimum age, deposit and tax for the chain's items, so head office can go for years without
+//! stating any. That first matters when a store opens that has none.
+
+use std::collections::BTreeMap;
+
+use admin::{AdminState, Question};
+use catalog::{Item, Reference, StatedTerms, TaxId};
+use itertools::Itertools;
+
+use super::scopes::{PublishScope, ScopeStore};
+use super::state::ScopeState;
+use crate::sql::Tx;
+use crate::{HeadOffice, Result};
+
+/// The number of stores that are compared. The oldest have had their own items for the longest time.
+const COMPARED_STORES_MAX: usize = 4;
+/// The number of different terms that are named, and of items for each.
+const KINDS_MAX: usize = 10;
+const NAMES_MAX: usize = 10;
+
+/// Returns the terms on which `store` sells one of the chain's items, if a store without any of its own would differ.
+fn own_terms(chains: &Item, published: &ScopeState<'_>, store: &ScopeState<'_>) -> Option<String> {
+    let mut own = store.item(&chains.id).filter(|it| !it.archived)?;
+
+    // A store applies its defaults to an item as it arrives, which is not a write of its own.
+    let [defaults, published] =
+        [store, published].map(|it| it.settings.defaults_of(&own.category()));
+    let defaults = defaults.without(StatedTerms {
+        tax: published.tax.is_some(),
+        age_min: published.age_min.is_some() || store.has_published(&own.id, "age_min"),
+        ebt: published.ebt.is_some(),
+    });
+
+    own.age_min = own.age_min.or(defaults.age_min.filter(|years| *years > 0));
+    if own.tax.0 == TaxId::STANDARD
+        && !store.has_published(&own.id, "tax")
+        && let Some(tax) = defaults.tax
+    {
+        own.tax = tax;
+    }
+
+    let rate_of = |id: &TaxId| store.tax(id).map(|it| it.rate);
+    let has_own_tax = chains.tax.0 == TaxId::STANDARD && rate_of(&own.tax) != rate_of(&chains.tax);
+    let differs = has_own_tax
+        || (own.age_min.is_some() && chains.age_min.is_none())
+        || (own.deposit.is_some() && chains.deposit.is_none());
+
+    differs.then(|| admin::describe_sale_terms(&own, store.tax(&own.tax)))
+}
+
+fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
+    let published = ScopeState::of_new_store(tx, region, now_ms)?;
+    let mut items = Vec::new();
+    published.any_item(&mut |item| {
+        items.extend((!item.archived).then(|| item.clone()));
+        false
+    });
+    published.check()?;
+    if items.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    // The law is most likely to be the same in the store's own region.
+    let mut stores = ScopeStore::in_scope(tx, &PublishScope::Chain)?;
+    if stores.iter().any(|it| it.region == region) && !region.is_empty() {
+        stores.retain(|it| it.region == region);
+    }
+    stores.sort_by_key(|it| it.enrolled_ms);
+
+    let mut by_terms = BTreeMap::<_, Vec<_>>::new();
+    for store in stores.iter().take(COMPARED_STORES_MAX) {
+        let own = published.of_store(store.store)?;
+        own.load_catalog();
+
+        items.retain(|item| {
+            let Some(terms) = own_terms(item, &published, &own) else {
+                return true;
+            };
+            let names = by_terms.entry(terms).or_default();
+            names.push(item.description.clone());
+            false
+        });
+        own.check()?;
+    }
+
+    let largest_first = by_terms
+        .into_iter()
+        .sorted_by_key(|(_, names)| std::cmp::Reverse(names.len()));
+    let mut notes = Vec::from_iter(largest_first.map(|(terms, names)| {
+        let warning = i18n::admin::NewStoreLacksTerms {
+            count: names.len(),
+            names: names.iter().take(NAMES_MAX).join(", "),
+            terms,
+        };
+        warning.note()
+    }));
+
+    if notes.len() > KINDS_MAX {
+        let count = notes.split_off(KINDS_MAX).len();
+        notes.push(i18n::admin::MoreQuestions { count }.note());
+    }
+    Ok(notes.into_iter().map(Question).collect())
+}
+
+impl HeadOffice {
+    /// Returns a warning for each minimum age, deposit or special tax that the older stores have given the chain's items
+    /// themselves, and that a new store in `region` would therefore lack. `region` is empty for none.
+    pub async fn review_new_store(&self, region: &str, now_ms: u64) -> Result<Vec<Question>> {
+        let region = super::indexable(region);
+        self.read(move |tx| review(tx, &region, now_ms)).await
+    }
+}
