@@ -67,10 +67,11 @@ pub(crate) fn decide_numbered(
         .average();
         line.cost = if stage == Shipped { cost } else { None };
 
-        let item = ctx
-            .reference
-            .current_item(&line.item)
-            .filter(|_| stage == Shipped);
+        let item = if stage == Shipped {
+            ctx.reference.current_item(&line.item)
+        } else {
+            None
+        };
         line.age_min = item.as_ref().and_then(|it| it.age_min);
         line.description = item.as_ref().map(|it| {
             let name = it.description.chars();

@@ -308,11 +308,12 @@ fn review_missing_general_tax(change: &Change, state: &ScopeState<'_>) -> Result
         }
         _ => None,
     });
-    let is_published =
-        || state.is_published(key.0, &key.1) || change.records.iter().any(|it| it.key() == key);
-    let Some(item) = first.filter(|_| !is_published()) else {
+    let Some(item) = first else {
         return Ok(None);
     };
+    if state.is_published(key.0, &key.1) || change.records.iter().any(|it| it.key() == key) {
+        return Ok(None);
+    }
 
     let mut count = 0;
     for store in &state.stores {
@@ -368,8 +369,10 @@ fn review_uneven_defaults(change: &Change, state: &ScopeState<'_>) -> Result<Opt
             .or_insert_with_key(|it| [lacking(it, has_tax), lacking(it, has_age)]);
 
         let is_tax_open = item.tax.0 == TaxId::STANDARD && !taxed.contains(&item.id.0);
-        let tax = tax.as_ref().filter(|_| is_tax_open);
-        let age = age.as_ref().filter(|_| item.age_min.is_none());
+        let is_age_open = item.age_min.is_none();
+        let tax = if is_tax_open { tax.as_ref() } else { None };
+        let age = if is_age_open { age.as_ref() } else { None };
+
         if tax.is_some() || age.is_some() {
             count += 1;
             first
