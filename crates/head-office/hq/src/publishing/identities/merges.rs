@@ -1,0 +1,246 @@
+//! Asks before a publication merges a store's item into the chain's, and follows such merges.
+
+use std::collections::BTreeSet;
+
+use admin::{AdminState, Change};
+use catalog::{Item, ItemId, Record, RecordId, RecordSection, RecordWrite, Reference, TaxId};
+use i18n::Note;
+use itertools::Itertools;
+
+use super::{distinct, identifies};
+use crate::Result;
+use crate::publishing::state::ScopeState;
+
+/// Asks about the stores' own items that would be merged into these, by their barcodes or by number and name.
+pub(super) fn review_merges(
+    items: &[&Item],
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<Note>> {
+    let holders = state.holders_in_stores(items.iter().flat_map(|it| it.codes.iter().cloned()))?;
+    let numbered =
+        state.numbered_in_stores(RecordSection::Items, items.iter().map(|it| it.id.number()))?;
+    let candidates = |item: &Item| {
+        let by_code = item.codes.iter().filter_map(|code| holders.get(code));
+        let by_number = numbered.get(item.id.number()).into_iter().flatten();
+        let ids = by_code
+            .flatten()
+            .map(|id| &id.0)
+            .chain(by_number)
+            .filter(|id| **id != item.id.0);
+        BTreeSet::from_iter(ids.map(|id| (RecordSection::Items, id.clone())))
+    };
+    let in_stores = state.in_stores(items.iter().flat_map(|it| candidates(it)))?;
+
+    let adopted = state.adopted_items(in_stores.keys())?;
+
+    let mut merged = Vec::new();
+    let mut doubled = Vec::new();
+    for item in items {
+        for key in candidates(item) {
+            let Some(Record::Item(own)) = in_stores.get(&key) else {
+                continue;
+            };
+
+            // An adopted item is the chain's, and stores never merge two of those.
+            if adopted.contains(&own.id) {
+                let current = state.item(&own.id).unwrap_or_else(|| own.clone());
+                if !current.archived && current.is_same_goods(item) {
+                    doubled.push(current);
+                }
+            } else if own.replacement().is_none()
+                && own.is_same_goods(item)
+                && state.is_left_to_stores(&own.id)
+            {
+                merged.push((own.clone(), (*item).clone()));
+            }
+        }
+    }
+
+    let doubled = doubled.first().map(|old| {
+        i18n::admin::DoublesItem {
+            count: doubled.len(),
+            name: &old.description,
+            number: old.id.number(),
+        }
+        .note()
+    });
+
+    let taxed = BTreeSet::from_iter(
+        change
+            .writes
+            .iter()
+            .filter(|it| it.states("tax"))
+            .map(RecordWrite::key),
+    );
+    let tax_of = |item: &ItemId, id: &TaxId| {
+        let written = change.records.iter().find_map(|record| match record {
+            Record::Tax(tax) if tax.id == *id => Some(tax.clone()),
+            _ => None,
+        });
+        let home = state.stores.iter().find(|it| it.store.tag().owns(item));
+        home.and_then(|it| state.tax_in(it.store, id)).or(written)
+    };
+
+    let lacking = admin::terms_only_in_store(&merged);
+    for (own, chains) in &mut merged {
+        let states_tax = taxed.contains(&(RecordSection::Items, chains.id.0.clone()));
+        if states_tax
+            && chains.tax.at_home().is_some()
+            && let Some(home) = state.stores.iter().find(|it| it.store.tag().owns(&own.id))
+            && let Some(sent) = tax_of(&own.id, &chains.tax)
+            && let Some(charged) = state.of_store(home.store)?.own_version_of(&sent)
+        {
+            chains.tax = charged;
+        }
+        admin::keep_unstated_terms(own, chains, states_tax);
+    }
+
+    let name = |it: &Item| format!("{} ({})", it.description, it.exact_price());
+    let largest = merged
+        .iter()
+        .max_by_key(|(own, chains)| own.price.minor().abs_diff(chains.price.minor()));
+    let summary = largest.map(|(own, chains)| {
+        i18n::admin::MergesStoreItems {
+            count: merged.len(),
+            ours: name(own),
+            theirs: name(chains),
+        }
+        .note()
+    });
+
+    let mut scheduled = BTreeSet::new();
+    let mut regrouping = Vec::new();
+    for store in &state.stores {
+        let tag = store.store.tag();
+        let of_store = Vec::from_iter(merged.iter().filter(|(own, _)| tag.owns(&own.id)));
+        if of_store.is_empty() {
+            continue;
+        }
+
+        scheduled.extend(state.scheduled_items(store, of_store.iter().map(|(own, _)| &own.id))?);
+
+        let pairs = of_store
+            .iter()
+            .map(|(own, chains)| (own.clone(), admin::regrouped(own, chains)));
+        let own = state.of_store(store.store)?;
+        regrouping.extend(admin::review_regrouping(
+            &pairs.collect_vec(),
+            &own.settings,
+            &own.promotions(),
+        ));
+        own.check()?;
+    }
+
+    Ok(summary
+        .into_iter()
+        .chain(doubled)
+        .chain(lacking)
+        .chain(distinct(regrouping))
+        .chain(admin::merge_effects(&merged, &scheduled, &tax_of))
+        .collect())
+}
+
+/// Points out that taking a barcode off an item does not separate the stores' items that it has merged.
+pub(super) fn review_lasting_merges(
+    items: &[&Item],
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    for item in items {
+        let old_codes = state.item(&item.id).into_iter().flat_map(|old| old.codes);
+        let dropped = Vec::from_iter(old_codes.filter(|code| !item.codes.contains(code)));
+        if dropped.is_empty() {
+            continue;
+        }
+
+        let holders = state
+            .holders_in_stores(dropped.into_iter())?
+            .into_values()
+            .flatten();
+        for record in state
+            .in_stores(holders.map(|id| (RecordSection::Items, id.0)))?
+            .values()
+        {
+            if let Record::Item(own) = record
+                && own.replacement() == Some(&item.id)
+            {
+                return Ok(Some(
+                    i18n::admin::StaysMerged {
+                        ours: &own.description,
+                        theirs: &item.description,
+                    }
+                    .note(),
+                ));
+            }
+        }
+    }
+    Ok(None)
+}
+
+/// Points the edits of a store's own items at the chain's items that they are about to be merged into. The store merges
+/// them as soon as it is online, and an edit of the merged item would have no effect.
+pub(in crate::publishing) fn follow_pending_merges(
+    writes: &mut [RecordWrite],
+    state: &ScopeState<'_>,
+) -> Result<()> {
+    if state.stores.len() > 1 {
+        return Ok(());
+    }
+
+    let mut ids = Vec::new();
+    let mut items = Vec::new();
+    for write in writes {
+        let identifies = identifies(write, state);
+        if let RecordWrite::Item(id, _) = write
+            && !identifies
+            && id.is_from_a_store()
+            && let Some(own) = state.item(id).filter(|it| !it.archived)
+        {
+            ids.push(id);
+            items.push(own);
+        }
+    }
+
+    let counterparts = state.counterparts(&items)?;
+    for (id, own) in ids.into_iter().zip(&items) {
+        let is_target = |other: &&ItemId| {
+            **other != own.id
+                && state
+                    .item(other)
+                    .is_some_and(|it| !it.archived && it.is_same_goods(own))
+                && state.is_chains_item(other)
+        };
+        if let Some(target) = counterparts[&own.id].iter().find(is_target)
+            && !state.is_chains_item(&own.id)
+        {
+            id.clone_from(target);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A
+/// number that the scope lacks stands for each store's item with that number.
+pub(in crate::publishing) fn other_names(
+    item: &ItemId,
+    state: &ScopeState<'_>,
+) -> Result<BTreeSet<ItemId>> {
+    let section = RecordSection::Items;
+    let mut meant = vec![item.clone()];
+    if !item.is_from_a_store() && state.item(item).is_none() {
+        meant.extend(state.ever_numbered(item.number())?);
+    }
+    meant.retain(ItemId::is_from_a_store);
+
+    let mut names = BTreeSet::new();
+    for (_, record) in state.in_stores(meant.into_iter().map(|id| (section, id.0)))? {
+        if let Record::Item(own) = record {
+            let barcodes = own.codes.iter().filter(|code| code.is_universal());
+            names.extend(barcodes.map(|code| ItemId(code.to_printed())));
+            names.extend(state.copies_of(&own.id)?);
+        }
+    }
+
+    names.remove(item);
+    Ok(names)
+}

@@ -1,0 +1,184 @@
+//! Asks before an item reaches stores without the minimum age, deposit or sales rules that others give it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use admin::{AdminState, Change};
+use catalog::{
+    Category, CategoryDefaults, Item, ItemValue, Record, RecordId, RecordSection, RecordWrite,
+    Reference, TaxId,
+};
+use i18n::Note;
+use itertools::Itertools;
+
+use super::{NAMES_MAX, distinct, list};
+use crate::Result;
+use crate::publishing::state::ScopeState;
+
+/// The fields besides the price that decide what a customer pays, and who may buy.
+const TERMS: [&str; 4] = ItemValue::fields(["tax", "age_min", "deposit", "kit"]);
+
+/// Asks about writes that are enough to create a store's item in other stores, but leave out some of its terms.
+pub(super) fn review_partial_adoptions(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    if state.is_one_store() {
+        return Ok(None);
+    }
+
+    let adopts = |write: &&RecordWrite| {
+        matches!(write, RecordWrite::Item(id, _)
+            if id.is_from_a_store() && write.creates() && !state.is_chains_item(id))
+    };
+    let writes = change.writes.iter().filter(adopts).collect_vec();
+    let in_stores = state.in_stores(writes.iter().map(|it| it.key()))?;
+
+    let mut partial = writes.iter().filter_map(|write| {
+        let own = in_stores.get(&write.key())?;
+        let Record::Item(item) = own else {
+            return None;
+        };
+
+        let elsewhere = write.apply(None)?;
+        let is_lost = |field: &&str| {
+            !write.states(field) && own.field_value(field) != elsewhere.field_value(field)
+        };
+        TERMS.iter().any(is_lost).then_some(&item.description)
+    });
+
+    Ok(partial.next().map(|name| {
+        let count = 1 + partial.count();
+        i18n::admin::AdoptsWithoutTerms { count, name }.note()
+    }))
+}
+
+/// Asks about new items that leave their tax or minimum age to the stores' own defaults, which others lack, if only
+/// because they open later.
+pub(super) fn review_uneven_defaults(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    let new = change.records.iter().filter_map(|record| match record {
+        Record::Item(item) if !item.archived && !item.id.is_from_a_store() => Some(item),
+        _ => None,
+    });
+    let new = Vec::from_iter(new.filter(|it| state.item(&it.id).is_none()));
+    if new.is_empty() || state.is_one_store() {
+        return Ok(None);
+    }
+
+    let mut settings = Vec::new();
+    for store in &state.stores {
+        settings.push((&store.name, state.of_store(store.store)?.settings));
+    }
+
+    // Returns the stores that lack a default, or `None` if all do.
+    let lacking = |category: &Category, is_set: fn(CategoryDefaults) -> bool| {
+        let stores = settings
+            .iter()
+            .filter(|(_, it)| !is_set(it.defaults_of(category)));
+        let names = Vec::from_iter(stores.map(|(name, _)| *name));
+        (names.len() < settings.len()).then_some(names)
+    };
+    let has_tax = |it: CategoryDefaults| it.tax.is_some_and(|id| id.0 != TaxId::STANDARD);
+    let has_age = |it: CategoryDefaults| it.age_min.is_some_and(|years| years > 0);
+
+    let taxed = change.writes.iter().filter(|it| it.states("tax"));
+    let taxed = BTreeSet::from_iter(taxed.map(|it| it.key().1));
+
+    let mut count = 0;
+    let mut first = None;
+    let mut by_category = BTreeMap::new();
+    for item in new {
+        let [tax, age] = by_category
+            .entry(item.category())
+            .or_insert_with_key(|it| [lacking(it, has_tax), lacking(it, has_age)]);
+
+        let is_tax_open = item.tax.0 == TaxId::STANDARD && !taxed.contains(&item.id.0);
+        let is_age_open = item.age_min.is_none();
+        let tax = if is_tax_open { tax.as_ref() } else { None };
+        let age = if is_age_open { age.as_ref() } else { None };
+
+        if tax.is_some() || age.is_some() {
+            count += 1;
+            first
+                .get_or_insert_with(|| (item, list(tax.into_iter().chain(age).flatten().unique())));
+        }
+    }
+
+    Ok(first.map(|(item, stores)| {
+        let name = &item.description;
+        let question = i18n::admin::UnevenDefaults { count, name }.note();
+        if stores.is_empty() {
+            question
+        } else {
+            question.followed_by(i18n::admin::WithoutDefaults { stores }.note())
+        }
+    }))
+}
+
+/// Asks about items that move out of a store's rules, or to a category for which it has defaults of its own. Only new
+/// items get those.
+pub(super) fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
+    let moved = change.records.iter().filter_map(|record| match record {
+        Record::Item(new) => {
+            let old = state.item(&new.id)?;
+            (old.category() != new.category()).then_some((old, new))
+        }
+        _ => None,
+    });
+    let moved = moved.collect_vec();
+    if moved.is_empty() || state.stores.len() < 2 {
+        return Ok(Vec::new());
+    }
+
+    let key = |item: &Item| (RecordSection::Items, item.id.0.clone());
+    let keys = moved.iter().map(|(old, _)| key(old)).collect_vec();
+    let writers = state.writers_of(&keys.iter().collect_vec())?;
+
+    let mut escapes = Vec::new();
+    let mut missed = Vec::new();
+    for store in &state.stores {
+        let own = state.of_store(store.store)?;
+
+        // A store may have put the item into a department of its own.
+        let pairs = moved.iter().map(|(chains, new)| {
+            let is_edited = writers.contains(&(store.store, key(chains)));
+            let edited = is_edited.then(|| own.item(&chains.id)).flatten();
+            let old = edited.as_ref().unwrap_or(chains);
+            (old.clone(), admin::regrouped(old, new))
+        });
+        escapes.extend(admin::review_regrouping(
+            &pairs.collect_vec(),
+            &own.settings,
+            "",
+        ));
+
+        let misses_defaults = |item: &&Item| {
+            let [defaults, chains] =
+                [&own, state].map(|it| it.settings.defaults_of(&item.category()));
+            let has_defaults = |it: &Item| {
+                defaults.age_min.unwrap_or(0) <= it.age_min.unwrap_or(0)
+                    && defaults.tax.as_ref().is_none_or(|tax| *tax == it.tax)
+            };
+            defaults != chains
+                && !has_defaults(item)
+                && !own.item(&item.id).is_some_and(|it| has_defaults(&it))
+        };
+        if let Some(item) = moved.iter().map(|(_, new)| *new).find(misses_defaults) {
+            missed.push((&item.description, &store.name));
+        }
+        own.check()?;
+    }
+
+    let missed = missed.into_iter().into_group_map();
+    let missed = missed
+        .into_iter()
+        .sorted()
+        .take(NAMES_MAX)
+        .map(|(name, stores)| {
+            let store = stores.iter().join(", ");
+            i18n::admin::MissesStoreDefaults { name, store }.note()
+        });
+    Ok(distinct(escapes).chain(missed).collect())
+}
