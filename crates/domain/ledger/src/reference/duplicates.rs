@@ -61,12 +61,19 @@ impl Counterpart {
                 their_price: chains.exact_price().to_string(),
             }
             .note(),
-            Counterpart::Namesake { own, code } => exception::CodeKept {
-                code,
-                ours: &own.description,
-                theirs,
+            Counterpart::Namesake { own, code } => {
+                // The unit may be all that keeps the two apart.
+                let name = |item: &Item| {
+                    let unit = item.sold_by.symbol();
+                    if own.sold_by == chains.sold_by || unit.is_empty() {
+                        item.description.clone()
+                    } else {
+                        format!("{} ({unit})", item.description)
+                    }
+                };
+                let [ours, theirs] = [own, chains].map(name);
+                exception::CodeKept { code, ours, theirs }.note()
             }
-            .note(),
         }
     }
 }
