@@ -17,7 +17,7 @@ const SEPARATOR: &str = " > ";
 /// difference.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, derive_more::Display)]
 #[serde(transparent)]
-pub struct Category(String);
+pub struct Category(pub(crate) String);
 
 impl Ord for Category {
     fn cmp(&self, other: &Category) -> Ordering {

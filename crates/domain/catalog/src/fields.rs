@@ -11,15 +11,16 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
-    Attributes, Department, DepartmentId, Employee, Item, ItemCode, ItemId, ItemPhoto, KitChoice,
-    KitPart, PromotionRecord, Record, Role, SellingOptions, Settings, TaxId, Variant,
+    Attributes, Category, CategoryDefaults, Department, DepartmentId, Employee, Item, ItemCode,
+    ItemId, ItemPhoto, KitChoice, KitPart, PromotionRecord, Record, Role, SellingOptions, Settings,
+    TaxId, Variant,
 };
 
 /// The name of a field of a [`Record`].
 pub type RecordField = Cow<'static, str>;
 
 /// The settings that are tables. Each entry is a field of its own, such as `permissions.no-sale`.
-pub(crate) const SETTING_TABLES: [&str; 12] = [
+const SETTING_TABLES: [&str; 12] = [
     "accounting",
     "categories",
     "mail",
@@ -33,6 +34,10 @@ pub(crate) const SETTING_TABLES: [&str; 12] = [
     "tiles",
     "unreceipted_returns",
 ];
+
+/// The table whose entries are divided further, as in `categories.wine.tax`. A store may set one of a category's
+/// defaults, and head office another.
+const CATEGORIES: &str = "categories";
 
 /// Defines an enum that holds the value of any one field of a struct. Each line has a variant, the field's name,
 /// and the members that belong to the field.
@@ -179,22 +184,55 @@ impl Settings {
 
         let mut fields = BTreeMap::new();
         for (name, value) in settings {
-            match value {
-                Value::Object(table) if SETTING_TABLES.contains(&name.as_str()) => {
-                    fields.extend(
-                        table
-                            .into_iter()
-                            .map(|(key, value)| (format!("{name}.{key}"), value)),
-                    );
-                }
-                value => _ = fields.insert(name, value),
-            }
+            fields.extend(Settings::split_into_fields(name, value));
         }
         fields
     }
 
+    /// Returns the fields that the value of one setting consists of.
+    pub(crate) fn split_into_fields(name: String, value: Value) -> Vec<(String, Value)> {
+        let entries = |name: String, value: Value| match value {
+            Value::Object(table) => table
+                .into_iter()
+                .map(|(key, value)| (format!("{name}.{key}"), value))
+                .collect(),
+            value => vec![(name, value)],
+        };
+
+        if name == CATEGORIES {
+            let categories = entries(name, value).into_iter();
+            categories
+                .flat_map(|(name, defaults)| entries(name.to_lowercase(), defaults))
+                .collect()
+        } else if SETTING_TABLES.contains(&name.as_str()) {
+            entries(name, value)
+        } else {
+            vec![(name, value)]
+        }
+    }
+
+    /// Sets or removes one of a category's defaults. A value that does not fit it changes nothing.
+    fn set_category_default(&mut self, category: Category, term: &str, value: Option<Value>) {
+        let mut terms = json!(self.categories.get(&category).cloned().unwrap_or_default());
+        terms[term] = json!(value);
+
+        match serde_json::from_value::<CategoryDefaults>(terms) {
+            Ok(defaults) if defaults == CategoryDefaults::default() => {
+                self.categories.remove(&category);
+            }
+            Ok(defaults) => _ = self.categories.insert(category, defaults),
+            Err(_) => {}
+        }
+    }
+
     /// Sets a field, or resets it to its default. A value that does not fit the field changes nothing.
     fn set_field(&mut self, field: &str, value: Option<Value>) {
+        if let Some((CATEGORIES, entry)) = field.split_once('.')
+            && let Some((category, term)) = entry.rsplit_once('.')
+        {
+            return self.set_category_default(Category(category.to_owned()), term, value);
+        }
+
         let mut all = json!(self);
         let (parent, key) = match field.split_once('.') {
             Some((table, key)) => (&mut all[table], key),

@@ -26,7 +26,6 @@ use super::text::unambiguous_price;
 use super::words::slugify;
 use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, reference, variants};
 use crate::code::INTERNAL_CHARS_MAX;
-use crate::fields::SETTING_TABLES;
 use crate::{
     CategoryDefaults, CustomerField, Item, ItemCode, Record, RecordWrite, Reference, Settings,
     TaxCategory,
@@ -943,16 +942,23 @@ pub fn merge_settings(old: &Settings, file: &str) -> Result<(RecordWrite, Import
         *logo = picture.to_base64();
     }
 
-    let before = json!(old);
+    // Case makes no difference in a category's name.
+    let mut before = json!(old);
+    let tables = [named.get_mut("categories"), before.get_mut("categories")];
+    for table in tables
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_object_mut)
+    {
+        let entries = std::mem::take(table).into_iter();
+        table.extend(entries.map(|(name, defaults)| (name.to_lowercase(), defaults)));
+    }
+
     let names = Vec::from_iter(named.keys().cloned());
     let mut fields = BTreeSet::new();
     for (name, value) in &named {
-        match value.as_object() {
-            Some(table) if SETTING_TABLES.contains(&name.as_str()) => {
-                fields.extend(table.keys().map(|key| format!("{name}.{key}").into()));
-            }
-            _ => _ = fields.insert(name.clone().into()),
-        }
+        let stated = Settings::split_into_fields(name.clone(), value.clone());
+        fields.extend(stated.into_iter().map(|(field, _)| field.into()));
     }
 
     let mut merged = before.clone();

@@ -112,9 +112,14 @@ impl StoreView<'_> {
         let record = Record::Settings(own.clone());
 
         for (category, defaults) in std::mem::take(&mut own.categories) {
-            if self.is_own_value(&record, &format!("categories.{category}"))? {
-                own.categories.insert(category, defaults);
-            }
+            let name = category.to_string().to_lowercase();
+            let is_own = |term| self.is_own_value(&record, &format!("categories.{name}.{term}"));
+            let published = StatedTerms {
+                tax: !is_own("tax")?,
+                age_min: !is_own("age_min")?,
+                ebt: !is_own("ebt")?,
+            };
+            own.categories.insert(category, defaults.without(published));
         }
         Ok(own)
     }

@@ -2682,3 +2682,54 @@ async fn head_office_hears_of_each_term_that_a_new_store_would_lack() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_store_keeps_the_category_defaults_that_head_office_leaves_open() {
+    use catalog::{Category, CategoryDefaults, Settings};
+
+    let all = CategoryDefaults {
+        tax: Some("t2".into()),
+        age_min: Some(21),
+        ebt: Some(true),
+    };
+    let only = |term: usize| {
+        all.clone().without(catalog::StatedTerms {
+            tax: term != 0,
+            age_min: term != 1,
+            ebt: term != 2,
+        })
+    };
+
+    for (own, chains) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+        with_chain(0, async |run| {
+            let beer = Category::parse("beer > no. 1");
+            for shop in &mut run.shops {
+                shop.import("tax_id,name,rate\nt2,Liquor,12", run.now_ms);
+            }
+            run.start_with("1,Thing 1,1.00,").await;
+
+            let mut settings = Settings::clone(&run.shops[0].view().settings());
+            settings.categories.insert(beer.clone(), only(own));
+            run.shops[0].edit(
+                Edit::new("owner", vec![Record::Settings(settings)]),
+                run.now_ms,
+            );
+            run.sync_all().await;
+
+            run.submit_form(AdminCommand::SetCategoryDefaults(beer, only(chains)))
+                .await;
+            run.publish(format!("{HEADER},department\n9,Thing 9,6.00,,beer > No. 1"))
+                .await;
+            run.sync_all().await;
+
+            let sold = CategoryDefaults::of(&run.shops[0].scan("9").unwrap());
+            let has = [
+                sold.tax == all.tax,
+                sold.age_min == all.age_min,
+                sold.ebt == all.ebt,
+            ];
+            assert!(has[own] && has[chains], "{own} and {chains}: {sold:?}");
+        })
+        .await;
+    }
+}
