@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    Item, PromotionRecord, PromotionSection, Record, Reference, Settings, TaxCategory, TaxId,
+    CategoryDefaults, Item, PromotionRecord, PromotionSection, Record, Reference, Settings,
+    TaxCategory, TaxId,
 };
 use i18n::{Note, enroll};
 use itertools::Itertools;
@@ -74,6 +75,34 @@ fn list(names: &[String]) -> String {
         .take(NAMES_MAX)
         .chain(more)
         .join(", ")
+}
+
+/// Describes each of the store's category defaults that the chain replaces, and the one that takes its place.
+fn replaced_defaults(own: &Settings, chains: &Settings) -> Vec<(String, String)> {
+    let terms = |it: CategoryDefaults| {
+        [
+            it.tax.map(|tax| tax.0),
+            it.age_min.map(|years| format!("{years}+")),
+            it.ebt
+                .map(|is_eligible| format!("EBT {}", if is_eligible { '+' } else { '-' })),
+        ]
+    };
+
+    let mut replaced = Vec::new();
+    for category in own.categories.keys() {
+        let [ours, theirs] = [own, chains].map(|it| terms(it.defaults_of(category)));
+        for pair in ours.into_iter().zip(theirs) {
+            if let (Some(ours), Some(theirs)) = pair
+                && ours != theirs
+            {
+                replaced.push((
+                    format!("{category} ({ours})"),
+                    format!("{category} ({theirs})"),
+                ));
+            }
+        }
+    }
+    replaced
 }
 
 impl JoinReview {
@@ -239,6 +268,12 @@ impl JoinReview {
                     .iter()
                     .map(|field| Settings::name_of_field(field).replace('_', " "));
                 self.settings.extend(names.dedup());
+
+                if let (Record::Settings(own), Record::Settings(chains)) = (&own, &chains) {
+                    for (ours, theirs) in replaced_defaults(own, chains) {
+                        self.replaced.push(replaced(&ours, &theirs));
+                    }
+                }
             }
             _ => {}
         }
