@@ -54,6 +54,21 @@ impl Attributes {
     pub fn get(&self, name: &str) -> Option<&str> {
         self.0.as_ref()?.get(name).map(String::as_str)
     }
+
+    /// Returns these attributes with one of them set to `value`, or removed.
+    #[must_use]
+    pub fn with(&self, name: &str, value: Option<String>) -> Attributes {
+        if self.get(name) == value.as_deref() {
+            return self.clone();
+        }
+
+        let mut all = self.0.as_deref().cloned().unwrap_or_default();
+        match value {
+            Some(value) => all.insert(name.to_owned(), value),
+            None => all.remove(name),
+        };
+        all.into()
+    }
 }
 
 impl From<BTreeMap<String, String>> for Attributes {

@@ -3,7 +3,6 @@
 //! A department is the top level. The levels below it exist only as the paths in its items.
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -156,14 +155,8 @@ impl CategoryDefaults {
             item.age_min = (years > 0).then_some(years);
         }
         if let Some(is_eligible) = self.ebt {
-            let own = item.selling.attributes.iter();
-            let mut all =
-                BTreeMap::from_iter(own.map(|(name, value)| (name.clone(), value.clone())));
-            all.insert(
-                Self::EBT_ATTRIBUTE.to_owned(),
-                if is_eligible { "yes" } else { "no" }.to_owned(),
-            );
-            item.selling.attributes = all.into();
+            let value = if is_eligible { "yes" } else { "no" };
+            item.set_ebt_attribute(Some(value.to_owned()));
         }
     }
 }

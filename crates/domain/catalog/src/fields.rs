@@ -40,15 +40,18 @@ const SETTING_TABLES: [&str; 12] = [
 const CATEGORIES: &str = "categories";
 
 /// Defines an enum that holds the value of any one field of a struct. Each line has a variant, the field's name,
-/// and the members that belong to the field.
+/// and the members that belong to the field. A field that is only a part of a member has a getter and a setter instead.
 macro_rules! values {
     ($(#[$doc:meta])* $name:ident of $record:ident {
         $($variant:ident($type:ty) $field:literal = $($($member:ident).+),+;)*
-    }) => {
+    } $(and parts {
+        $($part:ident($part_type:ty) $part_field:literal = $get:ident, $set:ident;)*
+    })?) => {
         $(#[$doc])*
         #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
         pub enum $name {
             $(#[serde(rename = $field)] $variant($type),)*
+            $($(#[serde(rename = $part_field)] $part($part_type),)*)?
         }
 
         #[allow(unused_parens, clippy::clone_on_copy, reason = "fields differ in their number and types of members")]
@@ -61,7 +64,10 @@ macro_rules! values {
             pub const fn fields<const N: usize>(names: [&'static str; N]) -> [&'static str; N] {
                 let mut index = 0;
                 while index < N {
-                    assert!($(names[index].eq_ignore_ascii_case($field))||*, "no such field");
+                    let name = names[index];
+                    let is_field = $(name.eq_ignore_ascii_case($field))||*
+                        $($(|| name.eq_ignore_ascii_case($part_field))*)?;
+                    assert!(is_field, "no such field");
                     index += 1;
                 }
                 names
@@ -70,12 +76,14 @@ macro_rules! values {
             pub fn field(&self) -> &'static str {
                 match self {
                     $(Self::$variant(_) => $field,)*
+                    $($(Self::$part(_) => $part_field,)*)?
                 }
             }
 
             pub(crate) fn read(of: &$record, field: &str) -> Option<Self> {
                 match field {
                     $($field => Some(Self::$variant(($(of.$($member).+.clone()),+))),)*
+                    $($($part_field => Some(Self::$part(of.$get())),)*)?
                     _ => None,
                 }
             }
@@ -83,11 +91,15 @@ macro_rules! values {
             pub(crate) fn write(self, to: &mut $record) {
                 match self {
                     $(Self::$variant(value) => ($(to.$($member).+),+) = value,)*
+                    $($(Self::$part(value) => to.$set(value),)*)?
                 }
             }
 
             fn compare(one: &$record, other: &$record) -> Vec<(RecordField, bool)> {
-                vec![$(($field.into(), $(one.$($member).+ != other.$($member).+)||+)),*]
+                vec![
+                    $(($field.into(), $(one.$($member).+ != other.$($member).+)||+),)*
+                    $($(($part_field.into(), one.$get() != other.$get()),)*)?
+                ]
             }
         }
     };
@@ -115,7 +127,6 @@ values! {
         Tare(i64) "tare" = selling.tare_grams;
         Floor(Option<Money>) "floor" = selling.floor;
         GiftCard(bool) "gift_card" = selling.gift_card;
-        Attributes(Attributes) "attributes" = selling.attributes;
         Fee(bool) "fee" = selling.fee;
         IsDeposit(bool) "is_deposit" = selling.is_deposit;
         ByLot(bool) "by_lot" = selling.by_lot;
@@ -124,6 +135,10 @@ values! {
         Subcategory(Option<String>) "subcategory" = selling.subcategory;
         NetQuantity(Option<crate::NetQuantity>) "net_quantity" = selling.net_quantity;
         ReplacedBy(Option<ItemId>) "replaced_by" = selling.replaced_by;
+    } and parts {
+        // A store decides what EBT may pay for, whatever attributes head office gives the item for its promotions.
+        Ebt(Option<String>) "ebt" = ebt_attribute, set_ebt_attribute;
+        Attributes(Attributes) "attributes" = other_attributes, set_other_attributes;
     }
 }
 
@@ -150,6 +165,30 @@ impl std::fmt::Debug for EmployeeValue {
 }
 
 impl Item {
+    /// Returns the attribute that says whether EBT may pay for the item.
+    pub fn ebt_attribute(&self) -> Option<String> {
+        let value = self.selling.attributes.get(CategoryDefaults::EBT_ATTRIBUTE);
+        value.map(str::to_owned)
+    }
+
+    /// Sets or removes [`Item::ebt_attribute`].
+    pub fn set_ebt_attribute(&mut self, value: Option<String>) {
+        let all = &mut self.selling.attributes;
+        *all = all.with(CategoryDefaults::EBT_ATTRIBUTE, value);
+    }
+
+    /// Returns the attributes besides [`Item::ebt_attribute`].
+    pub fn other_attributes(&self) -> Attributes {
+        let all = &self.selling.attributes;
+        all.with(CategoryDefaults::EBT_ATTRIBUTE, None)
+    }
+
+    /// Replaces [`Item::other_attributes`].
+    pub fn set_other_attributes(&mut self, others: Attributes) {
+        self.selling.attributes =
+            others.with(CategoryDefaults::EBT_ATTRIBUTE, self.ebt_attribute());
+    }
+
     /// Returns an item with the default of every field. It lacks the name and the price that it needs to be sold.
     pub fn blank(id: ItemId, currency: money::Currency) -> Item {
         Item {
@@ -401,6 +440,10 @@ mod tests {
             members(schemars::schema_for!(Item)) + members(schemars::schema_for!(SellingOptions));
 
         let not_fields = ["id", "selling", "price_excess", "sold_by"];
-        assert_eq!(blank.compare_fields(&blank).len(), all - not_fields.len());
+        let not_members = ["ebt"];
+        assert_eq!(
+            blank.compare_fields(&blank).len(),
+            all - not_fields.len() + not_members.len()
+        );
     }
 }

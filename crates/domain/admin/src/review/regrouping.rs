@@ -19,8 +19,11 @@ pub fn regrouped(own: &Item, chains: &Item) -> Item {
     if chains.brand.is_some() {
         item.brand.clone_from(&chains.brand);
     }
-    if chains.selling.attributes != blank.selling.attributes {
-        item.selling.attributes = chains.selling.attributes.clone();
+    if chains.ebt_attribute().is_some() {
+        item.set_ebt_attribute(chains.ebt_attribute());
+    }
+    if !chains.other_attributes().is_empty() {
+        item.set_other_attributes(chains.other_attributes());
     }
     if chains.selling.variant.is_some() {
         item.selling.variant.clone_from(&chains.selling.variant);

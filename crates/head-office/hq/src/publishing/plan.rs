@@ -184,9 +184,10 @@ fn drop_blank_terms(
     before: Option<&Record>,
     earlier: &[&ScopedWrite],
 ) -> bool {
-    const TERMS: [&str; 10] = ItemValue::fields([
+    const TERMS: [&str; 11] = ItemValue::fields([
         "age_min",
         "deposit",
+        "ebt",
         "attributes",
         "linked",
         "floor",

@@ -5,16 +5,20 @@ use std::collections::BTreeSet;
 use super::Merger;
 use super::numbered::Numbered;
 use crate::import::{ImportKind, ImportProblem, RowPatch};
-use crate::{BalanceOwner, DepartmentId, Item, Record, RecordField, RecordWrite, Reference};
+use crate::{
+    Attributes, BalanceOwner, CategoryDefaults, DepartmentId, Item, ItemValue, Record, RecordField,
+    RecordWrite, Reference,
+};
 
 /// The fields that another column can change, as a price ends an open price and an id can be a barcode.
-const DERIVED_FIELDS: [&str; 5] = [
+const DERIVED_FIELDS: [&str; 6] = ItemValue::fields([
     Record::PRICE,
     Record::CODES,
     "open_price",
     "fee",
     "archived",
-];
+    "ebt",
+]);
 
 impl RowPatch {
     /// Reads a path such as `Clothing > Tops`, with which other systems state all levels in one column.
@@ -53,13 +57,22 @@ impl RowPatch {
                     "price_per_kg" | "price_per_lb" | "sold_by" | "weighed" => Record::PRICE,
                     "product_type" if !self.is_foreign => "description",
                     "ebt_eligible" if !self.has_value("ebt_eligible") => return None,
-                    "ebt_eligible" => "attributes",
+                    "ebt_eligible" => "ebt",
                     "pin" => "pin_hash",
                     variant if variant.starts_with("variant_") => "variant",
                     same => same,
                 })
             });
-        fields.map(|field| field.to_owned().into()).collect()
+        let mut fields =
+            BTreeSet::<RecordField>::from_iter(fields.map(|field| field.to_owned().into()));
+
+        let attributes = Attributes::parse(self.get("attributes")).unwrap_or_default();
+        if fields.contains("attributes")
+            && attributes.get(CategoryDefaults::EBT_ATTRIBUTE).is_some()
+        {
+            fields.insert("ebt".into());
+        }
+        fields
     }
 }
 

@@ -2733,3 +2733,32 @@ async fn a_store_keeps_the_category_defaults_that_head_office_leaves_open() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn the_chains_attributes_leave_a_stores_ebt_term_alone() {
+    for is_merged in [true, false] {
+        with_chain(0, async |run| {
+            let barcode = BARCODES[0];
+            let own = format!("{HEADER},attributes\n7,Thing 0,6.00,{barcode},snap=yes wic=yes");
+            if is_merged {
+                run.shops[0].import(&own, run.now_ms);
+            }
+            run.start_with("1,Thing 1,1.00,").await;
+            run.publish(format!("{HEADER}\n9,Thing 0,6.00,{barcode}"))
+                .await;
+            run.sync_all().await;
+            if !is_merged {
+                run.shops[0].import("item_id,attributes\n9,snap=yes wic=yes", run.now_ms);
+                run.sync_all().await;
+            }
+
+            run.publish("item_id,attributes\n9,organic=yes".to_owned())
+                .await;
+            run.sync_all().await;
+
+            let sold = run.shops[0].scan(barcode).unwrap();
+            assert_eq!(sold.selling.attributes.to_text(), "organic=yes snap=yes");
+        })
+        .await;
+    }
+}
