@@ -14,7 +14,14 @@ use super::state::ScopeState;
 use crate::Result;
 
 /// The fields of an item that decide what a customer pays, and who may buy it.
-const TERMS: [&str; 4] = ItemValue::fields([Record::PRICE, "tax", "age_min", "deposit"]);
+const TERMS: [&str; 6] = ItemValue::fields([
+    Record::PRICE,
+    "tax",
+    "age_min",
+    "deposit",
+    "ebt",
+    "attributes",
+]);
 /// The number of the stores' own records that are examined. Any others get one general question.
 const EXAMINED_MAX: usize = 5000;
 /// The number of kinds of replaced values that get a question of their own.
@@ -44,8 +51,24 @@ fn fall(field: &str, old: &Record, new: &Record) -> i64 {
     value(old).saturating_sub(value(new))
 }
 
-fn describe(record: &Record, store: &ScopeState<'_>) -> [String; 2] {
+/// Returns whether a field loses its value. An attribute that is merely added replaces nothing.
+fn replaces(field: &str, old: &Record, new: &Record) -> bool {
+    match (field, old, new) {
+        ("ebt", Record::Item(old), _) if old.ebt_attribute().is_none() => false,
+        ("attributes", Record::Item(old), Record::Item(new)) => {
+            let [old, new] = [old, new].map(catalog::Item::other_attributes);
+            old.iter().any(|(name, value)| new.get(name) != Some(value))
+        }
+        _ => old.field_value(field) != new.field_value(field),
+    }
+}
+
+fn describe(record: &Record, field: &str, store: &ScopeState<'_>) -> [String; 2] {
     match record {
+        Record::Item(item) if matches!(field, "ebt" | "attributes") => [
+            item.description.clone(),
+            format!("[{}]", item.selling.attributes.to_text()),
+        ],
         Record::Item(item) => {
             let terms = admin::describe_sale_terms(item, store.tax(&item.tax));
             [
@@ -126,14 +149,15 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
                 new.tax.clone_from(&old.tax);
             }
 
-            let [name, before] = describe(&old, &store);
-            let [_, after] = describe(&new, &store);
             for field in own {
-                if before != after && old.field_value(field) != new.field_value(field) {
+                let [name, before] = describe(&old, field, &store);
+                let [_, after] = describe(&new, field, &store);
+
+                if before != after && replaces(field, &old, &new) {
                     let example =
                         [&store.stores[0].name, &name, &before, &after].map(String::clone);
-                    // Prices are all different, but one example must not stand for items with other terms.
-                    let kind = if *field == Record::PRICE {
+                    // Prices and attributes are all different, but one example must not stand for items with other terms.
+                    let kind = if *field == Record::PRICE || *field == "attributes" {
                         None
                     } else {
                         Some([&old, &new].map(|it| describe_field(it, field, &store)))

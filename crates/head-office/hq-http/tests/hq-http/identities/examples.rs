@@ -2754,6 +2754,7 @@ async fn the_chains_attributes_leave_a_stores_ebt_term_alone() {
 
             run.publish("item_id,attributes\n9,organic=yes".to_owned())
                 .await;
+            assert!(run.questions.contains("wic=yes"), "{}", run.questions);
             run.sync_all().await;
 
             let sold = run.shops[0].scan(barcode).unwrap();
