@@ -60,6 +60,12 @@ fn rename_a_department(browser: &Browser) {
     browser.open("/items/category?id=liquor");
     browser.submit(&[("Minimum age", "21")], "Save");
     browser.expect("For example, Gin goes from");
+
+    // An answer to other questions than the current ones saves nothing.
+    browser.read("document.querySelector('[name=_confirmed]').value = 'earlier'");
+    browser.click("Save anyway");
+    browser.wait_until("document.querySelector('[name=_confirmed]')?.value === 'yes'");
+    browser.expect("For example, Gin goes from");
     browser.click("Save anyway");
     browser.expect_at("/items/departments", "Spirits");
     browser.expect("21");

@@ -20,8 +20,16 @@ pub const BLANK: char = '…';
 const AMOUNT_MINOR_MAX: i64 = 99_999_999_999;
 /// The field that a confirmation adds to a form.
 pub(crate) const CONFIRMED: &str = "_confirmed";
+/// The value of [`CONFIRMED`] that answers any question. Any other is the [`digest_of`] the questions that were shown.
+pub(crate) const YES: &str = "yes";
 /// The field that asks for a form to be shown again as it was typed, instead of being saved.
 pub(crate) const DECLINED: &str = "_declined";
+
+/// Identifies the questions that a user has seen.
+pub(crate) fn digest_of(questions: &[admin::Question]) -> String {
+    let words = String::from_iter(questions.iter().map(|it| it.0.to_string()));
+    blake3::hash(words.as_bytes()).to_string()
+}
 
 impl Cx {
     /// Records an error in a field. With an empty name, the error is shown at the top of the page.
@@ -75,6 +83,20 @@ impl Cx {
             starts: starts.map(|day| format!("{day}T{hour:02}:00")),
             is_confirmed: self.is_confirmed(),
         };
+
+        // Other commands name their items. This one chooses them again, and they may have changed since the question.
+        if matches!(request.command, AdminCommand::SetCategoryDefaults(..))
+            && let Some(answered) = self.posted(CONFIRMED).filter(|it| *it != YES)
+        {
+            let unconfirmed = AdminRequest {
+                is_confirmed: false,
+                ..request.clone()
+            };
+            match self.submit_change(unconfirmed) {
+                Err(OfficeError::Question(asked)) if digest_of(&asked) == answered => {}
+                other => return other,
+            }
+        }
         self.submit_change(request)
     }
 

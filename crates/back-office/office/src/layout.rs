@@ -406,15 +406,23 @@ pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
 
 /// Shows the review's questions, with a button that posts the same form again as confirmed.
 fn confirmation(cx: &Cx, title: &str, hint: &str, questions: &[admin::Question]) -> PageResult {
+    // A form is questioned a second time at most, so that it can be saved however busy the store is.
+    let answer = if cx.is_confirmed() {
+        form::YES.to_owned()
+    } else {
+        form::digest_of(questions)
+    };
+    let fields = cx.fields.iter().filter(|(name, _)| name != form::CONFIRMED);
+
     let here = cx.own_url();
     let body = html! {
         form.card.pad.stack #confirmation method="post" action=(here) {
             @for question in questions { (cx.notice(Tint::Warn, question.localize(cx.locale))) }
-            @for (name, value) in &cx.fields { (form::hidden(name, value)) }
+            @for (name, value) in fields { (form::hidden(name, value)) }
             p { (hint) }
             .row.wrap {
                 button.btn name=(form::DECLINED) value="yes" autofocus { (t!(cx, "form-back")) }
-                button.btn.go name=(form::CONFIRMED) value="yes" { (t!(cx, "form-save-anyway")) }
+                button.btn.go name=(form::CONFIRMED) value=(answer) { (t!(cx, "form-save-anyway")) }
             }
         }
     };
