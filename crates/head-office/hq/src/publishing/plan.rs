@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
 use catalog::{
-    Item, ItemValue, Layer, LayerWrite, Recall, Record, RecordKey, RecordSection, RecordWrite,
-    Reference, SlotAction, TaxId,
+    Item, ItemValue, Layer, LayerWrite, Recall, Record, RecordField, RecordKey, RecordSection,
+    RecordWrite, Reference, SlotAction, TaxId,
 };
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -133,6 +133,8 @@ pub(super) struct PublishPlan {
     pub rows: Vec<RowOutcome>,
     /// The writes of a form, which leave other changes intact if they are approved later.
     pub decided: Vec<RecordWrite>,
+    /// The items whose present price a price list makes that of a region or a store.
+    fixed_prices: Vec<String>,
     standing: Standing,
     codes: BTreeSet<(String, String)>,
 }
@@ -218,6 +220,40 @@ fn drop_blank_terms(
 
     new.record = new.record.restricted(&|field| !is_blank(field));
     new.record.fields().is_empty()
+}
+
+/// Returns whether a write is a row of a price list, which says what a scope charges whatever the others do.
+fn is_listed_price(write: &RecordWrite) -> bool {
+    let is_listed = |field: &str| field == Record::PRICE || field == "description";
+    write.states(Record::PRICE) && write.fields().iter().all(|it| is_listed(it))
+}
+
+/// Returns the fields in which a write to a region or a store only repeats what that scope has from elsewhere. Publishing
+/// them would change nothing now, and would keep the chain's later changes out.
+fn inherited_fields(
+    new: &ScopedWrite,
+    before: &Record,
+    earlier: &[ScopedWrite],
+    state: &ScopeState<'_>,
+) -> BTreeSet<RecordField> {
+    // A region's record may have been borrowed from one of its stores.
+    let is_inherited = match (new.write.layer, before) {
+        (Layer::Store, Record::Item(_) | Record::Employee(_)) => true,
+        (Layer::Region, Record::Item(item)) => state.is_chains_item(&item.id),
+        (Layer::Region, Record::Employee(_)) => state.is_published(new.key.0, &new.key.1),
+        _ => false,
+    };
+    if !is_inherited || !new.is_set() || new.write.starts.is_some() {
+        return BTreeSet::new();
+    }
+
+    let zone = &state.settings.time_zone;
+    let mut fields = new.record.fields();
+    fields.retain(|field| {
+        new.record.field_value(field) == Some(before.field_value(field))
+            && held(earlier, &new.scope, field, &new.write, zone).is_none()
+    });
+    fields
 }
 
 /// Leaves the tax of a form's new items to each store, which may have its own for their category or product.
@@ -362,6 +398,12 @@ impl PublishPlan {
         let mut plan = PublishPlan::default();
         for scope in request.scopes.iter().rev() {
             plan.add_scope(tx, request, scope, stamp)?;
+        }
+
+        if let Some(name) = plan.fixed_prices.first() {
+            let count = plan.fixed_prices.len();
+            let question = i18n::admin::FixesPrices { count, name }.note();
+            plan.questions.push(Question(question));
         }
         Ok(plan)
     }
@@ -611,6 +653,25 @@ impl PublishPlan {
         if new.is_set() && drop_blank_terms(&mut new, before.as_ref(), &published) {
             self.preview.unchanged += 1;
             return Ok(RowOutcome::Unchanged);
+        }
+
+        // A program's rows state what the scope is to have, whereas a person's file is mostly an edited export.
+        if let Some(before) = &before
+            && !request.files.is_empty()
+            && !request.skips_unchanged
+        {
+            let inherited = inherited_fields(&new, before, earlier, state);
+            if is_listed_price(&new.record) {
+                if let (Record::Item(item), true) = (before, inherited.contains(Record::PRICE)) {
+                    self.fixed_prices.push(item.description.clone());
+                }
+            } else if !inherited.is_empty() {
+                new.record = new.record.restricted(&|field| !inherited.contains(field));
+                if new.record.fields().is_empty() {
+                    self.preview.unchanged += 1;
+                    return Ok(RowOutcome::Unchanged);
+                }
+            }
         }
 
         // A form repeats a promotion in order to overrule a store's own version of it.

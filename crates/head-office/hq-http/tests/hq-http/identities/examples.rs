@@ -2763,3 +2763,73 @@ async fn the_chains_attributes_leave_a_stores_ebt_term_alone() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_file_for_some_stores_leaves_the_values_that_it_repeats_to_the_chain() {
+    let items = "item_id,description,price,age_min,deposit,archived";
+    let staff = "employee_id,name,role,left";
+
+    for is_region in [false, true] {
+        with_chain(0, async |run| {
+            run.start_with("1,Thing 1,1.00,").await;
+            let store = run.shops[1].id();
+            let actor = admin::Actor::unrestricted("Ada");
+            let moved = run.hq.set_region(store, "North", &actor, run.now_ms);
+            moved.await.unwrap();
+
+            run.publish(format!(
+                "{items}\n7,Thing 7,5.00,18,0.10,\n8,Thing 8,8.00,18,0.10,"
+            ))
+            .await;
+            run.publish("employee_id,name,role,pin\n5,Eve,cashier,5820".to_owned())
+                .await;
+            run.sync_all().await;
+
+            for export in [
+                format!("{items}\n7,Thing 7,5.00,18,0.10,no\n8,Thing 8,8.50,18,0.10,no"),
+                format!("{staff}\n5,Eve,cashier,no"),
+            ] {
+                let mut request = PublishRequest::of_files("Ada", rows(&export));
+                request.scopes = vec![if is_region {
+                    PublishScope::Region("North".to_owned())
+                } else {
+                    PublishScope::Store(store)
+                }];
+                run.submit(request).await;
+            }
+            run.sync_all().await;
+
+            run.publish(format!(
+                "{items}\n7,Thing 7,5.50,21,0.20,\n8,Thing 8,8.10,21,0.20,"
+            ))
+            .await;
+            run.publish(format!("{staff}\n5,Eve,cashier,yes")).await;
+            run.sync_all().await;
+
+            let shop = &run.shops[1];
+            let terms = ["7", "8"].map(|number| {
+                let item = shop.scan(number).unwrap();
+                (
+                    item.price.minor(),
+                    item.age_min,
+                    item.deposit.map(money::Money::minor),
+                )
+            });
+            assert_eq!(
+                terms,
+                [(550, Some(21), Some(20)), (850, Some(21), Some(20))]
+            );
+            assert_eq!(shop.view().employees_with_number("5").len(), 0);
+
+            let mut list = PublishRequest::of_files("Ada", rows("item_id,price\n7,5.50"));
+            list.scopes = vec![PublishScope::Store(store)];
+            run.submit(list).await;
+            assert!(
+                run.questions.contains("do not change now"),
+                "{}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}
