@@ -357,9 +357,17 @@ fn show_code(cx: &Cx, name: String, region: String, store: Option<StoreId>) -> P
 fn set_region(cx: &Cx) -> PageResult {
     let store = named_store(cx)?;
     let region = read_region(cx).unwrap_or_default();
-    if cx.has_errors() {
+    if cx.has_errors() || cx.has(form::DECLINED) {
         return view(cx);
     }
+
+    if !cx.is_confirmed() {
+        let questions = wait(head_office(cx).review_move(store.store, &region, now_ms()))?;
+        if !questions.is_empty() {
+            return Err(OfficeError::Question(questions));
+        }
+    }
+
     wait(head_office(cx).set_region(store.store, &region, &actor(cx), now_ms()))?;
     // The store may have left the current scope.
     let url = |path, region| {

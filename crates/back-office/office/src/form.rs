@@ -23,7 +23,7 @@ pub(crate) const CONFIRMED: &str = "_confirmed";
 /// The value of [`CONFIRMED`] that answers any question. Any other is the [`digest_of`] the questions that were shown.
 pub(crate) const YES: &str = "yes";
 /// The field that asks for a form to be shown again as it was typed, instead of being saved.
-pub(crate) const DECLINED: &str = "_declined";
+pub const DECLINED: &str = "_declined";
 
 /// Identifies the questions that a user has seen.
 pub(crate) fn digest_of(questions: &[admin::Question]) -> String {

@@ -12,6 +12,7 @@ mod effects;
 mod files;
 mod identities;
 mod log;
+mod moving;
 mod opening;
 mod overrides;
 mod pilots;

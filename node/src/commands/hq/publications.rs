@@ -30,6 +30,9 @@ pub struct HqRegionArgs {
     /// The store's name or id.
     #[arg(long)]
     store: String,
+    /// Go ahead even if the store's items, taxes, staff or settings change.
+    #[arg(long)]
+    yes: bool,
     #[command(flatten)]
     office: HqConnection,
 }
@@ -137,10 +140,13 @@ pub(super) fn find_store(office: &HqConnection, name: &str) -> Result<StoreId> {
 pub fn region(args: &HqRegionArgs) -> Result<Report> {
     let store = find_store(&args.office, &args.store)?;
     let path = format!("/v1/stores/{store}/region");
-    let region = args.region.clone();
+    let request = RegionRequest {
+        region: args.region.clone(),
+        confirm: args.yes,
+    };
     let RegionResponse { number } = args
         .office
-        .run(async |client| Ok(client.put(&path, &RegionRequest { region }).await?))?;
+        .run(async |client| Ok(client.put(&path, &request).await?))?;
     let text = match number {
         Some(number) => format!("Moved. Publication {number} sends the store its new values."),
         None => "Moved.".to_owned(),

@@ -134,6 +134,9 @@ pub struct PublishResponse {
 pub struct RegionRequest {
     /// The region's name, or an empty string for none.
     pub region: String,
+    /// Whether to move the store even if that changes its records. Otherwise that causes status 409.
+    #[serde(default)]
+    pub confirm: bool,
 }
 
 /// The response to a [`RegionRequest`].
@@ -277,9 +280,16 @@ async fn withdraw(
 async fn set_region(
     caller: Caller,
     Path(store): Path<String>,
-    Json(RegionRequest { region }): Json<RegionRequest>,
+    Json(RegionRequest { region, confirm }): Json<RegionRequest>,
 ) -> JsonResult<RegionResponse> {
     let store = parse_id(&store)?;
+    if !confirm {
+        let questions = caller.hq.review_move(store, &region, now_ms()).await?;
+        if !questions.is_empty() {
+            return Err(hq::HqError::Question(questions).into());
+        }
+    }
+
     let moved = caller
         .hq
         .set_region(store, &region, &caller.actor, now_ms());

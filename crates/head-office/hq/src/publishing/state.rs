@@ -119,7 +119,7 @@ impl<'a> ScopeState<'a> {
         ScopeState::of_stores(tx, &scope, Vec::new(), now_ms)
     }
 
-    fn of_stores(
+    pub fn of_stores(
         tx: &'a Tx<'a>,
         scope: &PublishScope,
         stores: Vec<ScopeStore>,

@@ -2833,3 +2833,43 @@ async fn a_file_for_some_stores_leaves_the_values_that_it_repeats_to_the_chain()
         .await;
     }
 }
+
+#[tokio::test]
+async fn moving_a_store_names_what_it_gains_and_loses() {
+    with_chain(0, async |run| {
+        for shop in &mut run.shops {
+            shop.import("tax_id,name,rate\nt2,Liquor,12", run.now_ms);
+        }
+        run.start_with("1,Thing 1,1.00,").await;
+        run.publish(format!("{HEADER}\n7,Thing 7,5.00,")).await;
+        let [north, other, _] = run.shops.each_ref().map(Shop::id);
+        let actor = admin::Actor::unrestricted("Ada");
+        let moved = run.hq.set_region(north, "North", &actor, run.now_ms);
+        moved.await.unwrap();
+
+        for csv in [
+            "item_id,description,price\n7,Thing 7,5.50\n8,Thing 8,8.00",
+            "employee_id,name,role,pin\n5,Eve,cashier,5820",
+            "tax_id,name,rate\nt2,Liquor,11",
+        ] {
+            let mut request = PublishRequest::of_files("Ada", rows(csv));
+            request.scopes = vec![PublishScope::Region("North".to_owned())];
+            run.submit(request).await;
+        }
+        run.sync_all().await;
+
+        for (store, region, has_effect) in [
+            (north, "Nort", true),
+            (other, "North", true),
+            (north, "North", false),
+            (other, "South", false),
+        ] {
+            let questions = run.hq.review_move(store, region, run.now_ms).await.unwrap();
+            let text = String::from_iter(questions.iter().map(|it| it.0.to_string()));
+            for name in ["5.50", "Thing 8", "Eve", "11%"] {
+                assert_eq!(text.contains(name), has_effect, "{region}: {text}");
+            }
+        }
+    })
+    .await;
+}
