@@ -158,6 +158,12 @@ impl PublishRequest {
         }
     }
 
+    /// Returns whether the request has a person's files. Those are mostly edited exports, whereas a program states
+    /// everything that a scope is to have.
+    fn has_persons_files(&self) -> bool {
+        !self.files.is_empty() && !self.skips_unchanged
+    }
+
     fn problem(&self) -> Option<String> {
         let count = self.files.len()
             + match &self.change.command {
@@ -379,9 +385,7 @@ impl HeadOffice {
     ) -> Result<PublishOutcome> {
         request.scopes.sort();
         request.scopes.dedup();
-        // A value that is unchanged now may have changed by the start time.
         if let Some(start) = &request.change.starts {
-            request.skips_unchanged = false;
             check_start(start)?;
         }
         if let Some(problem) = request.problem() {

@@ -238,7 +238,10 @@ impl PublishedCustomers {
             let old = load(tx, &id)?;
             let digest = crate::store_records::digest(&row.fields);
             // A program that sends the same row every night must not undo the stores' edits.
-            if request.skips_unchanged && old.as_ref().is_some_and(|old| old.published == digest) {
+            if request.skips_unchanged
+                && request.change.starts.is_none()
+                && old.as_ref().is_some_and(|old| old.published == digest)
+            {
                 preview.unchanged += 1;
                 rows.push(RowOutcome::Unchanged);
                 continue;

@@ -135,6 +135,8 @@ pub(super) struct PublishPlan {
     pub decided: Vec<RecordWrite>,
     /// The items whose present price a price list makes that of a region or a store.
     fixed_prices: Vec<String>,
+    /// The fields in which some store of the current region has a value of its own. Repeating the region's changes that.
+    deviations: BTreeMap<RecordKey, BTreeSet<RecordField>>,
     standing: Standing,
     codes: BTreeSet<(String, String)>,
 }
@@ -230,10 +232,13 @@ fn is_listed_price(write: &RecordWrite) -> bool {
 
 /// Returns the fields in which a write to a region or a store only repeats what that scope has from elsewhere. Publishing
 /// them would change nothing now, and would keep the chain's later changes out.
+///
+/// `published` has the `earlier` writes to the record, and those of the same request.
 fn inherited_fields(
     new: &ScopedWrite,
     before: &Record,
     earlier: &[ScopedWrite],
+    published: &[&ScopedWrite],
     state: &ScopeState<'_>,
 ) -> BTreeSet<RecordField> {
     // A region's record may have been borrowed from one of its stores.
@@ -243,14 +248,25 @@ fn inherited_fields(
         (Layer::Region, Record::Employee(_)) => state.is_published(new.key.0, &new.key.1),
         _ => false,
     };
-    if !is_inherited || !new.is_set() || new.write.starts.is_some() {
+    if !is_inherited || !new.is_set() {
         return BTreeSet::new();
     }
 
     let zone = &state.settings.time_zone;
+
+    // A scheduled write may be meant to undo another that has yet to take effect.
+    let is_pending = |it: &ScopedWrite| {
+        it.write.origin == new.write.origin || it.write.in_zone(zone).ms > new.write.at_ms
+    };
+    let may_change_first = |field: &str| {
+        let mut others = published.iter();
+        new.write.starts.is_some() && others.any(|it| is_pending(it) && it.record.states(field))
+    };
+
     let mut fields = new.record.fields();
     fields.retain(|field| {
         new.record.field_value(field) == Some(before.field_value(field))
+            && !may_change_first(field)
             && held(earlier, &new.scope, field, &new.write, zone).is_none()
     });
     fields
@@ -477,6 +493,12 @@ impl PublishPlan {
         self.writes
             .extend(pilots::adopt(tx, &mut writes, request.is_form, &state)?);
         let mut standing = slots::standing(tx, writes.iter().map(|it| &it.key))?;
+
+        self.deviations.clear();
+        if request.has_persons_files() && scope.layer() == Layer::Region {
+            self.deviations = state.deviations(&writes.iter().map(|it| &it.key).collect_vec())?;
+        }
+
         let first = self.writes.len();
         let outcomes = self.add_writes(request, writes, &standing, &state)?;
         self.questions
@@ -655,12 +677,14 @@ impl PublishPlan {
             return Ok(RowOutcome::Unchanged);
         }
 
-        // A program's rows state what the scope is to have, whereas a person's file is mostly an edited export.
         if let Some(before) = &before
-            && !request.files.is_empty()
-            && !request.skips_unchanged
+            && request.has_persons_files()
         {
-            let inherited = inherited_fields(&new, before, earlier, state);
+            let mut inherited = inherited_fields(&new, before, earlier, &published, state);
+            if let Some(deviating) = self.deviations.get(&new.key) {
+                inherited.retain(|field| !deviating.contains(field));
+            }
+
             if is_listed_price(&new.record) {
                 if let (Record::Item(item), true) = (before, inherited.contains(Record::PRICE)) {
                     self.fixed_prices.push(item.description.clone());
@@ -675,8 +699,10 @@ impl PublishPlan {
         }
 
         // A form repeats a promotion in order to overrule a store's own version of it.
+        let is_forms_promotion = request.is_form && new.key.0 == RecordSection::Promotions;
+        // A value that is unchanged now may have changed by the start time.
         let may_skip =
-            request.skips_unchanged || (request.is_form && new.key.0 == RecordSection::Promotions);
+            is_forms_promotion || (request.skips_unchanged && request.change.starts.is_none());
         if may_skip
             && new.is_set()
             && trim_repetition(&mut new, earlier, &state.settings.time_zone)

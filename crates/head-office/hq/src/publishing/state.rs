@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use admin::{AdminState, DecisionSite};
 use catalog::{
-    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, RecordId,
-    RecordKey, RecordSection, Reference, Settings, TaxCategory, TaxId,
+    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, RecordField,
+    RecordId, RecordKey, RecordSection, Reference, Settings, TaxCategory, TaxId,
 };
 use itertools::Itertools;
 use ledger::StoreId;
@@ -568,6 +568,33 @@ impl<'a> ScopeState<'a> {
             writers.extend(in_scope.map(|(store, id)| (store, (section, id))));
         }
         Ok(writers)
+    }
+
+    /// Returns the fields of these records in which some store's own value is in effect, and differs from the published one.
+    pub fn deviations(
+        &self,
+        keys: &[&RecordKey],
+    ) -> Result<BTreeMap<RecordKey, BTreeSet<RecordField>>> {
+        let mut deviations = BTreeMap::<_, BTreeSet<_>>::new();
+        for (store, written) in &self
+            .writers_of(keys)?
+            .into_iter()
+            .chunk_by(|(store, _)| *store)
+        {
+            let own = self.of_store(store)?;
+
+            for (_, key) in written {
+                let mut slots = own.slots(&key)?;
+                let in_effect = own.resolve(&slots);
+                slots.own.clear();
+
+                if let Some((in_effect, published)) = in_effect.zip(own.resolve(&slots)) {
+                    let fields = in_effect.changed_fields(&published);
+                    deviations.entry(key).or_default().extend(fields);
+                }
+            }
+        }
+        Ok(deviations)
     }
 
     /// Returns the latest version of a tax that head office has sent to any scope.

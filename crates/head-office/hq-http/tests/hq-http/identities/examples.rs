@@ -2873,3 +2873,28 @@ async fn moving_a_store_names_what_it_gains_and_loses() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_regions_file_overrules_a_store_with_the_value_that_it_repeats() {
+    with_chain(0, async |run| {
+        run.start_with("1,Thing 1,1.00,").await;
+        let actor = admin::Actor::unrestricted("Ada");
+        for store in run.shops.each_ref().map(Shop::id) {
+            let moved = run.hq.set_region(store, "North", &actor, run.now_ms);
+            moved.await.unwrap();
+        }
+        run.publish("item_id,description,price,age_min\n7,Thing 7,5.00,21".to_owned())
+            .await;
+        run.sync_all().await;
+        run.shops[1].import("item_id,age_min\n7,18", run.now_ms);
+        run.sync_all().await;
+
+        let mut request = PublishRequest::of_files("Ada", rows("item_id,age_min\n7,21"));
+        request.scopes = vec![PublishScope::Region("North".to_owned())];
+        run.submit(request).await;
+        run.sync_all().await;
+
+        assert_eq!(run.shops[1].scan("7").unwrap().age_min, Some(21));
+    })
+    .await;
+}
