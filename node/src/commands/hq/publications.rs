@@ -139,14 +139,11 @@ pub(super) fn find_store(office: &HqConnection, name: &str) -> Result<StoreId> {
 
 pub fn region(args: &HqRegionArgs) -> Result<Report> {
     let store = find_store(&args.office, &args.store)?;
-    let path = format!("/v1/stores/{store}/region");
-    let request = RegionRequest {
-        region: args.region.clone(),
-        confirm: args.yes,
-    };
+    let path = format!("/v1/stores/{store}/region?confirm={}", args.yes);
+    let region = args.region.clone();
     let RegionResponse { number } = args
         .office
-        .run(async |client| Ok(client.put(&path, &request).await?))?;
+        .run(async |client| Ok(client.put(&path, &RegionRequest { region }).await?))?;
     let text = match number {
         Some(number) => format!("Moved. Publication {number} sends the store its new values."),
         None => "Moved.".to_owned(),

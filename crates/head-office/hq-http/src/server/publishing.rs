@@ -134,9 +134,6 @@ pub struct PublishResponse {
 pub struct RegionRequest {
     /// The region's name, or an empty string for none.
     pub region: String,
-    /// Whether to move the store even if that changes its records. Otherwise that causes status 409.
-    #[serde(default)]
-    pub confirm: bool,
 }
 
 /// The response to a [`RegionRequest`].
@@ -277,13 +274,21 @@ async fn withdraw(
     Ok(Json(outcome.await?))
 }
 
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct MoveQuery {
+    /// Whether to move the store even if that changes its records. Otherwise that causes status 409.
+    confirm: Option<bool>,
+}
+
 async fn set_region(
     caller: Caller,
     Path(store): Path<String>,
-    Json(RegionRequest { region, confirm }): Json<RegionRequest>,
+    Query(query): Query<MoveQuery>,
+    Json(RegionRequest { region }): Json<RegionRequest>,
 ) -> JsonResult<RegionResponse> {
     let store = parse_id(&store)?;
-    if !confirm {
+    if query.confirm != Some(true) {
         let questions = caller.hq.review_move(store, &region, now_ms()).await?;
         if !questions.is_empty() {
             return Err(hq::HqError::Question(questions).into());

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::Question;
-use catalog::RecordSection;
+use admin::{Mention, Question};
+use catalog::{Record, RecordKey, RecordSection, Reference};
 use itertools::Itertools;
 use ledger::StoreId;
 
 use super::records::is_permanent;
 use super::scopes::{PublishScope, ScopeStore};
+use super::slots::ScopedWrite;
 use super::state::{LOOKUPS_MAX, ScopeState};
 use crate::sql::{Tx, params};
 use crate::{HeadOffice, Result};
@@ -16,47 +17,74 @@ use crate::{HeadOffice, Result};
 /// The number of changes that are named for each kind of record.
 const EXAMPLES_MAX: usize = 10;
 
+/// Describes the change of a record from what `before` has to what `after` has, if there is one.
+fn describe(
+    (section, id): &RecordKey,
+    before: &ScopeState<'_>,
+    after: &ScopeState<'_>,
+) -> Option<String> {
+    let old = before.find(*section, id);
+    let new = after.find(*section, id);
+    let new = new.or_else(|| old.clone().map(Record::withdrawn))?;
+    if old.as_ref() == Some(&new) {
+        return None;
+    }
+
+    let name_field = |mention: Mention<'_>| match mention {
+        Mention::Field(field) => Some(field.replace('_', " ")),
+        Mention::Item(_) => None,
+    };
+    let change = admin::describe_with(old.as_ref(), &new, before.settings.locale(), &name_field);
+
+    // That sentence names only the price if the price changes.
+    if let (Some(Record::Item(old)), Record::Item(new)) = (&old, &new)
+        && (&old.tax, old.age_min, old.deposit) != (&new.tax, new.age_min, new.deposit)
+    {
+        let old = admin::describe_sale_terms(old, before.tax(&old.tax));
+        let new = admin::describe_sale_terms(new, after.tax(&new.tax));
+        return Some(format!("{change} ({old} → {new})"));
+    }
+    Some(change)
+}
+
 fn review(tx: &Tx<'_>, store: StoreId, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     let here = ScopeStore::load(tx, store)?;
     let [old, new] = [here.region.as_str(), region].map(|it| PublishScope::Region(it.to_owned()));
 
     let sql = "SELECT body FROM published_write WHERE scope IN ($1, $2) AND replaced_by = 0";
-    let writes = tx.decode::<super::slots::ScopedWrite>(sql, params![old, new])?;
-    let mut keys = BTreeSet::from_iter(writes.into_iter().map(|it| it.key));
-    keys.retain(|(section, _)| !is_permanent(*section));
+    let mut writes = tx.decode::<ScopedWrite>(sql, params![old, new])?;
+    writes.retain(|it| !is_permanent(it.key.0));
 
-    let there = ScopeStore {
-        region: region.to_owned(),
-        ..here
-    };
-    let scope = PublishScope::Store(store);
-    let before = ScopeState::load(tx, &scope, now_ms)?;
-    let after = ScopeState::of_stores(tx, &scope, vec![there], now_ms)?;
-    if keys.len() > LOOKUPS_MAX {
-        before.load_catalog();
-        after.load_catalog();
-    }
-
-    let mut changes = BTreeMap::<RecordSection, Vec<String>>::new();
-    for (section, id) in keys {
-        let old = before.find(section, &id);
-        let withdrawn = || old.clone().map(catalog::Record::withdrawn);
-        let Some(new) = after.find(section, &id).or_else(withdrawn) else {
-            continue;
-        };
-
-        if old.as_ref() != Some(&new) {
-            let name_field = |mention: admin::Mention<'_>| match mention {
-                admin::Mention::Field(field) => Some(field.replace('_', " ")),
-                admin::Mention::Item(_) => None,
-            };
-            let locale = before.settings.locale();
-            let change = admin::describe_with(old.as_ref(), &new, locale, &name_field);
-            changes.entry(section).or_default().push(change);
+    // Each record is compared now, and at the start of each of its scheduled changes.
+    let mut keys_by_time = BTreeMap::<_, BTreeSet<_>>::new();
+    for write in &writes {
+        for at_ms in [now_ms, now_ms.max(write.write.in_zone(&here.time_zone).ms)] {
+            keys_by_time.entry(at_ms).or_default().insert(&write.key);
         }
     }
-    before.check()?;
-    after.check()?;
+
+    let scope = PublishScope::Store(store);
+    let mut changes = BTreeMap::<RecordSection, BTreeSet<String>>::new();
+    for (at_ms, keys) in keys_by_time {
+        let there = ScopeStore {
+            region: region.to_owned(),
+            ..ScopeStore::load(tx, store)?
+        };
+        let before = ScopeState::load(tx, &scope, at_ms)?;
+        let after = ScopeState::of_stores(tx, &scope, vec![there], at_ms)?;
+        if keys.len() > LOOKUPS_MAX {
+            before.load_catalog();
+            after.load_catalog();
+        }
+
+        for key in keys {
+            if let Some(change) = describe(key, &before, &after) {
+                changes.entry(key.0).or_default().insert(change);
+            }
+        }
+        before.check()?;
+        after.check()?;
+    }
 
     let questions = changes.into_values().map(|all| {
         let question = i18n::admin::MovesRegion {
@@ -77,7 +105,7 @@ impl HeadOffice {
         region: &str,
         now_ms: u64,
     ) -> Result<Vec<Question>> {
-        let region = region.to_owned();
+        let region = super::indexable(region);
         self.read(move |tx| review(tx, store, &region, now_ms))
             .await
     }
