@@ -1209,8 +1209,16 @@ async fn a_rate_that_misses_an_adopted_item_in_some_stores_is_questioned() {
             let id = run.shops[shop].scan("7").unwrap().tax;
             run.publish(format!("tax_id,name,rate\n{id},Liquor,15"))
                 .await;
-            assert!(
+            run.sync_all().await;
+
+            let has_old_rate = |shop: &Shop| {
+                let tax = shop.view().tax(&shop.scan("7").unwrap().tax).unwrap();
+                tax.rate == Rate::from_percent(12)
+            };
+            assert_eq!(run.shops.iter().any(has_old_rate), names_sent_tax);
+            assert_eq!(
                 run.questions.contains("goes on charging Liquor (12%)"),
+                names_sent_tax,
                 "{}",
                 run.questions
             );

@@ -208,6 +208,13 @@ pub(super) fn review_unreached_taxes(
         let own = state.of_store(store.store)?;
         let taxes = own.taxes();
 
+        // A written tax may be the first that the store has of its name, and then takes a sent one's place.
+        let added = written
+            .iter()
+            .copied()
+            .filter(|it| own.tax(&it.id).is_none());
+        let afterward = Vec::from_iter(taxes.iter().chain(added).cloned());
+
         for new in &written {
             let other = match own.tax(&new.id) {
                 Some(old) => admin::twin_of(&old, &taxes).cloned(),
@@ -219,7 +226,7 @@ pub(super) fn review_unreached_taxes(
             };
 
             // A store uses its own version of a tax that came with an item, and otherwise the one that was sent.
-            let is_charged = |sent: &TaxCategory| sent.own_version(&taxes).is_none();
+            let is_charged = |sent: &TaxCategory| sent.own_version(&afterward).is_none();
             let has_id = |sent: &TaxCategory| sent.id.at_home().as_ref() == Some(&new.id);
             let sent = taxes.iter().find(|it| has_id(it) && is_charged(it));
             let in_use = new.own_version(&taxes).or(sent);
