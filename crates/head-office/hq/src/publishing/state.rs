@@ -226,6 +226,19 @@ impl<'a> ScopeState<'a> {
     }
 
     pub fn resolve(&self, slots: &Slots) -> Option<Record> {
+        // Several stores borrow a tax from one of them only if head office has published no rate.
+        let is_rate =
+            |it: &ScopedWrite| it.is_set() && matches!(it.record.as_whole(), Some(Record::Tax(_)));
+        if self.stores.len() > 1 && !slots.own.is_empty() && slots.published.iter().any(is_rate) {
+            let published = Slots {
+                own: Vec::new(),
+                published: slots.published.clone(),
+            };
+            if let Some(tax) = published.resolve(&self.settings, self.now_ms) {
+                return Some(tax);
+            }
+        }
+
         slots.resolve(&self.settings, self.now_ms)
     }
 

@@ -2906,3 +2906,30 @@ async fn a_regions_file_overrules_a_store_with_the_value_that_it_repeats() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn the_chains_tax_has_the_published_rate_and_not_the_oldest_stores() {
+    with_chain(0, async |run| {
+        run.start_with("1,Thing 1,1.00,").await;
+
+        run.publish("tax_id,name\nstandard,General tax".to_owned())
+            .await;
+
+        let mut new = Shop::without_taxes(9);
+        let profile = store_profile(new.id(), &[SIGNING_LANE]);
+        let enrolled = run.hq.enroll_directly("New", "", profile, run.now_ms);
+        enrolled.await.unwrap();
+
+        let (after, first) = new.next_publication(&run.hq, run.now_ms).await.unwrap();
+        for edit in lane::publication_edits(&first, after, &new.view(), run.now_ms).unwrap() {
+            new.edit(edit, run.now_ms);
+        }
+
+        let tax = new.view().tax(&"standard".into()).unwrap();
+        assert_eq!(
+            (&*tax.name, tax.rate),
+            ("General tax", Rate::from_percent(9))
+        );
+    })
+    .await;
+}
