@@ -2933,3 +2933,25 @@ async fn the_chains_tax_has_the_published_rate_and_not_the_oldest_stores() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_tax_that_was_published_to_one_store_is_missing_in_the_others() {
+    with_chain(0, async |run| {
+        run.shops[0].import("tax_id,name,rate\nt2,Liquor,10", run.now_ms);
+        run.start_with("1,Thing 1,1.00,").await;
+
+        let mut request = PublishRequest::of_files("Ada", rows("tax_id,name,rate\nt2,Liquor,13"));
+        request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        run.submit(request).await;
+        run.sync_all().await;
+
+        run.publish("item_id,description,price,tax\n7,Thing 7,9.00,t2".to_owned())
+            .await;
+        assert!(
+            run.questions.contains("some stores lack (2)"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}

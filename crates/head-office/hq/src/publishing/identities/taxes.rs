@@ -250,6 +250,23 @@ pub(super) fn review_unreached_taxes(
     }))
 }
 
+/// Returns each store's tax with this id or name.
+fn taxes_in_stores(id: &TaxId, state: &ScopeState<'_>) -> Result<Vec<Option<TaxCategory>>> {
+    let is_named =
+        |tax: &TaxCategory| tax.id.at_home().is_none() && catalog::slugify(&tax.name) == id.0;
+
+    let mut taxes = Vec::new();
+    for store in &state.stores {
+        let own = state.of_store(store.store)?;
+        taxes.push(
+            own.tax(id)
+                .or_else(|| own.taxes().into_iter().find(is_named)),
+        );
+        own.check()?;
+    }
+    Ok(taxes)
+}
+
 /// Asks about each tax that an item or a category gets, unless all stores mean the same by it.
 pub(super) fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let written = BTreeSet::from_iter(change.records.iter().map(Record::key));
@@ -263,6 +280,10 @@ pub(super) fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Res
 
         let taxes = match state.own_taxes_named(tax)? {
             Some(own) => own,
+            // Head office has published it to only some of the stores.
+            None if tax.at_home().is_none() && !state.is_published(key.0, &key.1) => {
+                taxes_in_stores(tax, state)?
+            }
             None => state
                 .versions_of_published_tax(tax)?
                 .into_iter()
