@@ -116,7 +116,9 @@ pub(crate) fn follow_move(
     let stated = StatedTerms {
         tax: written.tax != own.tax || columns.contains("tax"),
         age_min: written.age_min != own.age_min || columns.contains("age_min"),
-        ebt: written.ebt != own.ebt || columns.contains("ebt") || columns.contains("attributes"),
+        ebt: written.ebt != own.ebt
+            || columns.contains("ebt_eligible")
+            || columns.contains("attributes"),
     };
     followed(&own, &old, new).without(stated).apply(after);
 }

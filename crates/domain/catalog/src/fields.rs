@@ -137,7 +137,7 @@ values! {
         ReplacedBy(Option<ItemId>) "replaced_by" = selling.replaced_by;
     } and parts {
         // A store decides what EBT may pay for, whatever attributes head office gives the item for its promotions.
-        Ebt(Option<String>) "ebt" = ebt_attribute, set_ebt_attribute;
+        Ebt(Option<String>) "ebt_eligible" = ebt_attribute, set_ebt_attribute;
         Attributes(Attributes) "attributes" = other_attributes, set_other_attributes;
     }
 }
@@ -440,7 +440,7 @@ mod tests {
             members(schemars::schema_for!(Item)) + members(schemars::schema_for!(SellingOptions));
 
         let not_fields = ["id", "selling", "price_excess", "sold_by"];
-        let not_members = ["ebt"];
+        let not_members = ["ebt_eligible"];
         assert_eq!(
             blank.compare_fields(&blank).len(),
             all - not_fields.len() + not_members.len()

@@ -15,7 +15,8 @@ use super::slots::Writer;
 use crate::{Counterpart, Result, StoreView};
 
 /// The fields that a new variant takes from the others.
-const TERMS: [&str; 5] = ItemValue::fields(["tax", "age_min", "deposit", "ebt", "attributes"]);
+const TERMS: [&str; 5] =
+    ItemValue::fields(["tax", "age_min", "deposit", "ebt_eligible", "attributes"]);
 
 impl StoreView<'_> {
     /// Fills in the terms of new items, each of which comes with a test for the fields that head office has stated. A
@@ -47,7 +48,7 @@ impl StoreView<'_> {
                 let stated = StatedTerms {
                     tax: is_stated("tax"),
                     age_min: is_stated("age_min"),
-                    ebt: is_stated("ebt") || CategoryDefaults::of(item).ebt.is_some(),
+                    ebt: is_stated("ebt_eligible") || CategoryDefaults::of(item).ebt.is_some(),
                 };
                 own.defaults_of(&item.category())
                     .without(stated)

@@ -19,7 +19,7 @@ const TERMS: [&str; 6] = ItemValue::fields([
     "tax",
     "age_min",
     "deposit",
-    "ebt",
+    "ebt_eligible",
     "attributes",
 ]);
 /// The number of the stores' own records that are examined. Any others get one general question.
@@ -54,7 +54,7 @@ fn fall(field: &str, old: &Record, new: &Record) -> i64 {
 /// Returns whether a field loses its value. An attribute that is merely added replaces nothing.
 fn replaces(field: &str, old: &Record, new: &Record) -> bool {
     match (field, old, new) {
-        ("ebt", Record::Item(old), _) if old.ebt_attribute().is_none() => false,
+        ("ebt_eligible", Record::Item(old), _) if old.ebt_attribute().is_none() => false,
         ("attributes", Record::Item(old), Record::Item(new)) => {
             let [old, new] = [old, new].map(catalog::Item::other_attributes);
             old.iter().any(|(name, value)| new.get(name) != Some(value))
@@ -65,7 +65,7 @@ fn replaces(field: &str, old: &Record, new: &Record) -> bool {
 
 fn describe(record: &Record, field: &str, store: &ScopeState<'_>) -> [String; 2] {
     match record {
-        Record::Item(item) if matches!(field, "ebt" | "attributes") => [
+        Record::Item(item) if matches!(field, "ebt_eligible" | "attributes") => [
             item.description.clone(),
             format!("[{}]", item.selling.attributes.to_text()),
         ],

@@ -191,7 +191,7 @@ fn drop_blank_terms(
     const TERMS: [&str; 11] = ItemValue::fields([
         "age_min",
         "deposit",
-        "ebt",
+        "ebt_eligible",
         "attributes",
         "linked",
         "floor",

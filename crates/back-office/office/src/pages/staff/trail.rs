@@ -50,7 +50,7 @@ pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
         "option" | "option_name" | "variant_of" | "variant_group" | "variant_options"
         | "variant_order" => "items-variants",
         "age_min" => "items-age",
-        "ebt" | "ebt_eligible" => return "EBT".to_owned(),
+        "ebt_eligible" => return "EBT".to_owned(),
         "deposit" => "items-deposit",
         "archived" => "items-archived",
         "photo" => "items-photo",

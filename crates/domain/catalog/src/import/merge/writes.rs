@@ -17,7 +17,7 @@ const DERIVED_FIELDS: [&str; 6] = ItemValue::fields([
     "open_price",
     "fee",
     "archived",
-    "ebt",
+    "ebt_eligible",
 ]);
 
 impl RowPatch {
@@ -57,7 +57,6 @@ impl RowPatch {
                     "price_per_kg" | "price_per_lb" | "sold_by" | "weighed" => Record::PRICE,
                     "product_type" if !self.is_foreign => "description",
                     "ebt_eligible" if !self.has_value("ebt_eligible") => return None,
-                    "ebt_eligible" => "ebt",
                     "pin" => "pin_hash",
                     variant if variant.starts_with("variant_") => "variant",
                     same => same,
@@ -70,7 +69,7 @@ impl RowPatch {
         if fields.contains("attributes")
             && attributes.get(CategoryDefaults::EBT_ATTRIBUTE).is_some()
         {
-            fields.insert("ebt".into());
+            fields.insert("ebt_eligible".into());
         }
         fields
     }
