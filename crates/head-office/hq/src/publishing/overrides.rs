@@ -1,4 +1,4 @@
-//! Asks before a publication replaces a tax rate, or an item's terms of sale, that a store has chosen itself.
+//! Asks before a publication replaces a tax rate, a rule or an item's terms of sale that a store has chosen itself.
 //!
 //! The scope's records do not show those values, so each store's record is resolved with and without the new write.
 
@@ -8,6 +8,7 @@ use admin::Question;
 use catalog::{ItemValue, Record, RecordSection, Reference, TaxId};
 use i18n::Note;
 use itertools::Itertools;
+use serde_json::Value;
 
 use super::slots::ScopedWrite;
 use super::state::ScopeState;
@@ -26,6 +27,8 @@ const TERMS: [&str; 6] = ItemValue::fields([
 const EXAMINED_MAX: usize = 5000;
 /// The number of kinds of replaced values that get a question of their own.
 const QUESTIONS_MAX: usize = 20;
+/// The number of stores that a question names.
+const STORES_MAX: usize = 30;
 
 /// Returns the fields that a write states. Even a value that head office merely repeats overrules the stores.
 fn stated_fields(new: &ScopedWrite) -> Vec<&'static str> {
@@ -89,6 +92,52 @@ fn describe_field(record: &Record, field: &str, store: &ScopeState<'_>) -> Strin
         Record::Tax(tax) => tax.name.clone(),
         other => other.field_value(field),
     }
+}
+
+/// Asks about each list of rules, such as the sales bans, that would lose entries which a store has added itself.
+fn review_lists(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Vec<Note>> {
+    let rules =
+        |settings: &Record, field: &str| match serde_json::from_str(&settings.field_value(field)) {
+            Ok(Value::Array(all)) => Vec::from_iter(all.into_iter().filter(Value::is_object)),
+            _ => Vec::new(),
+        };
+
+    let mut losers = BTreeMap::<_, Vec<_>>::new();
+    let is_settings = |it: &&ScopedWrite| it.is_set() && it.key.0 == RecordSection::Settings;
+    for write in writes.iter().filter(is_settings) {
+        for (id, key) in state.writers_of(&[&write.key])? {
+            let store = state.of_store(id)?;
+            let settings = &store.settings;
+            let at_ms = write.write.in_zone(&settings.time_zone).ms;
+
+            let mut slots = store.slots(&key)?;
+            let mut own = write.record.fields();
+            own.retain(|field| slots.in_effect(field, settings, at_ms).is_none());
+            let old = slots.resolve(settings, at_ms);
+            slots.published.push(write.clone());
+
+            let Some((old, new)) = old.zip(slots.resolve(settings, at_ms)) else {
+                continue;
+            };
+            for field in own {
+                let kept = rules(&new, &field);
+                if rules(&old, &field).iter().any(|it| !kept.contains(it)) {
+                    let name = store.stores[0].name.clone();
+                    losers.entry(field).or_default().push(name);
+                }
+            }
+        }
+    }
+
+    let notes = losers.into_iter().map(|(field, stores)| {
+        let question = i18n::admin::ReplacesOwnRules {
+            setting: field.replace('_', " "),
+            count: stores.len(),
+            stores: stores.iter().take(STORES_MAX).join(", "),
+        };
+        question.note()
+    });
+    Ok(notes.collect())
 }
 
 pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Vec<Question>> {
@@ -194,5 +243,7 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
         let count = notes.split_off(QUESTIONS_MAX).len();
         notes.push(i18n::admin::MoreQuestions { count }.note());
     }
+
+    notes.extend(review_lists(writes, state)?);
     Ok(notes.into_iter().chain(rest).map(Question).collect())
 }

@@ -2955,3 +2955,35 @@ async fn a_tax_that_was_published_to_one_store_is_missing_in_the_others() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_list_that_replaces_a_stores_own_rules_is_questioned() {
+    let ban = |department: &str| {
+        format!(
+            "[[not_sold]]\ngoods.departments = ['{department}']\nfrom = '00:00'\nuntil = '06:00'\n"
+        )
+    };
+
+    for (chains, is_lost) in [(ban("wine"), true), (ban("gin") + &ban("wine"), false)] {
+        with_chain(0, async |run| {
+            let own = catalog::Settings::from_toml(&ban("gin")).unwrap();
+            run.shops[1].edit(Edit::new("owner", vec![Record::Settings(own)]), run.now_ms);
+            run.start_with("1,Thing 1,1.00,").await;
+
+            let file = catalog::FilePart::Settings(chains);
+            run.submit(PublishRequest::of_files("Ada", vec![file]))
+                .await;
+            run.sync_all().await;
+
+            let bans = run.shops[1].view().settings().not_sold.len();
+            assert_eq!(bans == 1, is_lost);
+            assert_eq!(
+                run.questions.contains("lose rules"),
+                is_lost,
+                "{}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}
