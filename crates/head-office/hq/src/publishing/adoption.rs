@@ -257,6 +257,15 @@ fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> R
     Ok(records)
 }
 
+/// Returns whether both items state a net quantity or a brand, and disagree about it.
+fn has_other_size_or_brand(one: &Item, other: &Item) -> bool {
+    let sizes = [one, other].map(|it| it.selling.net_quantity.as_ref());
+    let brands = [one, other].map(|it| it.brand.as_deref().map(catalog::fold_text));
+
+    matches!(sizes, [Some(one), Some(other)] if one != other)
+        || matches!(brands, [Some(one), Some(other)] if one != other)
+}
+
 /// Returns whether a shipment becomes part of the receiver's item. Nobody reviews that, so the two must agree closely.
 fn can_join(shipped: &Item, own: &Item) -> bool {
     // Two stores may have made up the same barcode.
@@ -276,6 +285,7 @@ fn can_join(shipped: &Item, own: &Item) -> bool {
         .any(catalog::ItemCode::is_universal)
         || admin::is_generated_number(own.id.number())
         || shipped.age_min != own.age_min
+        || has_other_size_or_brand(shipped, own)
     {
         return false;
     } else {

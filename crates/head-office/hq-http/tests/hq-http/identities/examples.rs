@@ -2987,3 +2987,27 @@ async fn a_list_that_replaces_a_stores_own_rules_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_shipment_of_another_size_or_brand_stays_apart() {
+    for (terms, items) in [
+        ("500 ml,Acme", 1),
+        (",", 1),
+        ("1 l,Acme", 2),
+        ("500 ml,Best", 2),
+    ] {
+        with_chain(0, async |run| {
+            let header = "item_id,description,price,net_quantity,brand";
+            run.shops[0].import(&format!("{header}\n7,Thing 7,9.00,500 ml,Acme"), run.now_ms);
+            run.shops[1].import(&format!("{header}\n7,Thing 7,9.00,{terms}"), run.now_ms);
+            run.start_with("8,Thing 8,1.00,").await;
+
+            run.transfer(0, 1, run.shops[0].scan("7").unwrap()).await;
+            run.sync_all().await;
+
+            let on_sale = run.shops[1].items().into_iter().filter(|it| !it.archived);
+            assert_eq!(on_sale.count(), items, "{terms}");
+        })
+        .await;
+    }
+}
