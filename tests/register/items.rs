@@ -110,3 +110,40 @@ fn searching_and_receiving_stock_work_by_touch() {
     window.wait_for("Stock was updated for 1 item");
     assert_eq!(stock(), before + 40_000);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_search_finds_a_new_item_while_another_is_indexing_it() {
+    let mut store = Store::start(launcher(), sample::small(), 1, false).await;
+    store.lanes[0].stop();
+    let running = node::start_lane(&store.lanes[0].dir, &Default::default())
+        .await
+        .unwrap();
+    let lane = &running.lane;
+
+    let search = async || {
+        let text = "smock".to_owned();
+        let found = lane.ask(lane::Origin::Window, api::request::Products { text });
+        found
+            .await
+            .unwrap()
+            .iter()
+            .any(|it| it.description == "Smock")
+    };
+    assert!(!search().await);
+
+    let fields = admin::ItemFields {
+        description: Some("Smock".to_owned()),
+        price: Some("6".to_owned()),
+        ..Default::default()
+    };
+    let request = admin::AdminRequest::new(admin::AdminCommand::SaveItem {
+        item: None,
+        fields: Box::new(fields),
+    });
+    let actor = admin::Actor::unrestricted("test");
+    lane.changes.administer(&actor, request).await.unwrap();
+
+    assert_eq!(tokio::join!(search(), search()), (true, true));
+    running.close().await;
+}

@@ -81,6 +81,10 @@ impl ItemIndex {
         }
     }
 
+    pub fn item_count(&self) -> usize {
+        self.pages.iter().map(|page| page.bounds.len() - 1).sum()
+    }
+
     pub fn variants_of(&self, product: &ProductId) -> &[ItemId] {
         self.variants.get(product).map_or(&[], Vec::as_slice)
     }

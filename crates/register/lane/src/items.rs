@@ -24,6 +24,9 @@ const RESULTS_MAX: usize = 30;
 /// The maximum number of items that are read in order to list their products.
 const VARIANT_RESULTS_MAX: usize = 300;
 
+/// The size of the largest catalog that is indexed between two keystrokes, so that a search can wait for it.
+const AWAITED_INDEX_ITEMS_MAX: usize = 10_000;
+
 /// The maximum number of unknown barcodes in one response.
 const UNKNOWN_CODES_MAX: usize = 200;
 
@@ -31,7 +34,7 @@ const UNKNOWN_CODES_MAX: usize = 200;
 pub struct Items {
     pub(crate) store: Arc<Store>,
     pub(crate) cached: Mutex<Option<Arc<ItemIndex>>>,
-    /// Held while a new index is being built. Searches use the old index in the meantime.
+    /// Held while a new index is being built. Searches of a large catalog use the old index in the meantime.
     pub(crate) building: Mutex<()>,
 }
 
@@ -141,6 +144,7 @@ impl Items {
     async fn item_index(&self) -> Result<Arc<ItemIndex>, LaneError> {
         let cached = self.cached.lock().await.clone();
         if let Some(cached) = cached
+            && cached.item_count() > AWAITED_INDEX_ITEMS_MAX
             && self.building.try_lock().is_err()
         {
             return Ok(cached);
