@@ -137,14 +137,18 @@ impl StoreView<'_> {
             }
         };
 
-        if let Some(published) = &change.published {
-            history.note_adoption(published.slot.origin);
-        }
-
         let number = match publication {
             Some(number) => number,
             None => self.applied_publications()?.last,
         };
+
+        // The order of the items that have arrived together is settled then, or a number could change its meaning.
+        if let Some(published) = &change.published
+            && history.arrival().is_none_or(|arrival| arrival == number)
+        {
+            history.note_adoption(published.slot.origin);
+        }
+
         let is_on_sale = !item.archived || item.replacement().is_some();
         history.note_presence(is_on_sale, number);
         Ok(())

@@ -809,3 +809,9 @@ async fn no_two_things_become_one_and_nobody_is_locked_out() {
     }
     assert!(failed.is_empty(), "these seeds failed: {failed:?}");
 }
+
+/// In this sequence, a shipped item and an adopted one reach a store together, and the adoption is then withdrawn.
+#[tokio::test]
+async fn a_withdrawal_leaves_a_number_with_the_item_that_has_brought_it() {
+    Box::pin(with_chain(9566, run_sequence_with_terms)).await;
+}
