@@ -2,16 +2,18 @@
 //!
 //! Stock is tracked for the components rather than the kit, so the line records them. An item that must not
 //! be sold on its own cannot be sold in a kit either. A component may itself be a kit. The components' age
-//! limits, lots, serial numbers and taxes apply to the kit at any depth.
+//! limits, deposits, lots, serial numbers and taxes apply to the kit at any depth.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Item, ItemId, KitChoice, KitPart, SellingOptions};
 use model::{KitTax, LineTax, Refusal};
+use money::{Money, Quantity, Unit};
 
 use crate::cart::barcodes::find_item;
 use crate::cart::items::FoundItem;
 use crate::cart::scan::line_tax;
+use crate::input::check_line_cost;
 use crate::{Context, Result};
 
 /// The maximum number of components that are visited for one kit, at all depths. This also ends the search in
@@ -29,6 +31,14 @@ fn invalid(kit: &Item) -> Refusal {
     Refusal::KitInvalid { description }
 }
 
+/// Returns the components of as much of `item` as `part` holds.
+fn inner_parts(item: &Item, part: &KitPart) -> impl Iterator<Item = KitPart> {
+    item.selling.kit.iter().map(|inner| KitPart {
+        item: inner.item.clone(),
+        milli: inner.milli.saturating_mul(part.milli) / 1000,
+    })
+}
+
 /// Returns `parts`, followed by the components of those that are kits themselves.
 fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<NestedPart>> {
     let mut queue = parts.to_vec();
@@ -37,10 +47,7 @@ fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<Nested
     while let Some(part) = queue.get(found.len()).cloned() {
         let item = ctx.reference.item(&part.item);
         if let Some(item) = &item {
-            queue.extend(item.selling.kit.iter().map(|inner| KitPart {
-                item: inner.item.clone(),
-                milli: inner.milli.saturating_mul(part.milli) / 1000,
-            }));
+            queue.extend(inner_parts(item, &part));
             // Nobody is asked for the choices of an inner kit.
             if queue.len() > NESTED_PARTS_MAX || !item.selling.choices.is_empty() {
                 return Err(invalid(kit));
@@ -84,6 +91,42 @@ pub(crate) fn flatten(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Resul
         }
     }
     Ok(flat)
+}
+
+/// Returns the deposit on one piece of an item. A kit without a deposit of its own has those of its `parts`.
+pub(crate) fn deposit(item: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Option<Money>> {
+    if item.deposit.is_some() || parts.is_empty() {
+        return Ok(item.deposit);
+    }
+
+    // This refuses a kit that contains itself.
+    expand(item, parts, ctx)?;
+
+    let mut minor = 0_i64;
+    for part in parts {
+        let Some(component) = ctx.reference.item(&part.item) else {
+            continue;
+        };
+
+        let inner = deposit(
+            &component,
+            &Vec::from_iter(inner_parts(&component, part)),
+            ctx,
+        )?;
+
+        // Weighed goods come in one container.
+        let pieces = match (component.deposit, component.sold_by) {
+            (Some(_), Unit::Each) => part.milli / 1000,
+            _ => 1,
+        };
+        if let Some(each) = inner {
+            minor = minor.saturating_add(each.minor().saturating_mul(pieces));
+        }
+    }
+
+    let total = Money::from_minor(minor, item.price.currency());
+    check_line_cost(Quantity::each(1), item.price, Some(total)).map_err(|_| invalid(item))?;
+    Ok((minor > 0).then_some(total))
 }
 
 /// Returns one item for each serial number that a kit needs. The result is empty unless a component needs one.

@@ -228,7 +228,7 @@ pub(crate) fn build_line(
     let (quantity, tare_grams) = resolve_quantity(&item, unit, fixed, quantity, code, ctx)?;
 
     let pieces = package_quantity.and_then(Quantity::pieces).unwrap_or(1);
-    let deposit = item.deposit.map(|deposit| deposit.times(pieces));
+    let deposit = kits::deposit(&item, &kit, ctx)?.map(|deposit| deposit.times(pieces));
     check_line_cost(quantity, unit_price.ceiling, deposit).map_err(Refusal::bad_quantity)?;
 
     let gift_card = if item.selling.gift_card {

@@ -3,7 +3,7 @@
 //! A container is identified by the code of the item it held. The refund is one of the following:
 //!
 //!
-//! - The item's deposit.
+//! - The item's deposit, which a kit may have from its components.
 //! - The price of the deposit items linked to it.
 //! - The item's own price, if it is a deposit item.
 
@@ -17,6 +17,7 @@ use promotions::CompiledBook;
 
 use crate::cart::barcodes::find_item;
 use crate::cart::items::FoundItem;
+use crate::cart::kits;
 use crate::cart::open::{add_lines, check_not_paying, number_new_lines, scratch_cart};
 use crate::cart::scan::build_line;
 use crate::returns::receipted::uniform_refund;
@@ -36,7 +37,7 @@ impl Decider<'_> {
         let code = code.trim();
         let item = find_item(code, self.ctx)?.item;
         let description = item.description.clone();
-        let deposits = self.deposits(item);
+        let deposits = self.deposits(item)?;
         if deposits.is_empty() {
             return Err(Refusal::NoDeposit { description });
         }
@@ -64,12 +65,18 @@ impl Decider<'_> {
 
     /// Returns this item and its linked items, keeping only those that carry a deposit or are deposit items
     /// themselves.
-    fn deposits(&self, item: Item) -> Vec<Item> {
+    fn deposits(&self, item: Item) -> Result<Vec<Item>> {
         let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
         let linked: Vec<Item> = linked.filter_map(|id| self.reference.item(id)).collect();
-        let all = [item].into_iter().chain(linked);
-        all.filter(|item| item.deposit.is_some() || item.selling.is_deposit)
-            .collect()
+
+        let mut deposits = Vec::new();
+        for item in [item].into_iter().chain(linked) {
+            let deposit = kits::deposit(&item, &item.selling.kit, self.ctx)?;
+            if deposit.is_some() || item.selling.is_deposit {
+                deposits.push(item);
+            }
+        }
+        Ok(deposits)
     }
 
     /// Converts a line into a refund of its deposit at the current price, including tax.

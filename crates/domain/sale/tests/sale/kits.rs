@@ -60,6 +60,28 @@ fn a_nested_kit_checks_age_and_recalls_and_takes_100_cans_to_76() {
 }
 
 #[test]
+fn a_kit_charges_and_refunds_the_deposits_of_its_components_unless_it_has_its_own() {
+    for (six, case, expected) in [
+        (None, None, 240),
+        (Some(75), None, 300),
+        (Some(75), Some(150), 150),
+    ] {
+        let mut lane = lane_with(&[
+            ("can", 100, &[]),
+            ("six", 500, &[("can", 6)]),
+            ("case", 1800, &[("six", 4)]),
+        ]);
+        for (id, deposit) in [("can", Some(10)), ("six", six), ("case", case)] {
+            lane.item_mut(id).deposit = deposit.map(usd);
+        }
+
+        let mut deposits = |commands| lane.complete_sale(commands).totals.deposits;
+        assert_eq!(deposits("scan case / scan case / cash"), usd(2 * expected));
+        assert_eq!(deposits("empties case / cash"), usd(-expected));
+    }
+}
+
+#[test]
 fn receiving_two_six_packs_adds_twelve_cans_at_a_sixth_of_the_cost() {
     let mut lane = lane_with(&[
         ("six", 600, &[("wine", 6)]),
