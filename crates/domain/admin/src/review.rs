@@ -569,19 +569,40 @@ pub(crate) fn review_reused_item(change: &Change, state: &dyn AdminState) -> Opt
     })
 }
 
-/// Asks about a file that ends an item's age check or deposit, as a cell that was merely left empty does.
-pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Option<Question> {
+/// Returns each item that a change writes and that exists already, before and after.
+fn edited_items<'a>(change: &'a Change, state: &dyn AdminState) -> Vec<(Item, &'a Item)> {
     let records = Vec::from_iter(&change.records);
-    let mut ended = written_items(&records).into_values().filter(|new| {
-        state.item(&new.id).is_some_and(|old| {
+    let written = written_items(&records).into_values();
+    written
+        .filter_map(|new| Some((state.item(&new.id)?, new)))
+        .collect()
+}
+
+/// Asks about a file that ends an item's age check, deposit or special tax, as an old export or an empty cell does.
+pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    let general = catalog::default_tax(&state.taxes());
+    let rate = |item: &Item| state.tax(&item.tax).map(|it| it.rate);
+
+    let mut ended = edited_items(change, state)
+        .into_iter()
+        .filter(|(old, new)| {
             (old.age_min.is_some() && new.age_min.is_none())
                 || (old.deposit.is_some() && new.deposit.is_none())
-        })
-    });
+                || (old.tax != new.tax
+                    && general.as_ref() == Some(&new.tax.0)
+                    && rate(old) != rate(new))
+        });
 
-    let name = &ended.next()?.description;
-    let count = 1 + ended.count();
-    Some(Question(admin::EndsTerms { count, name }.note()))
+    let (old, new) = ended.next()?;
+    let name = &new.description;
+    let [old, new] = [&old, new].map(|it| describe_sale_terms(it, state.tax(&it.tax)));
+    let question = admin::EndsTerms {
+        count: 1 + ended.count(),
+        name,
+        old,
+        new,
+    };
+    Some(Question(question.note()))
 }
 
 /// Asks about a new variant that its product has already, or that escapes a sales ban on the other variants.

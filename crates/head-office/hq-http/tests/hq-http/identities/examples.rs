@@ -3011,3 +3011,23 @@ async fn a_shipment_of_another_size_or_brand_stays_apart() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn an_old_export_that_ends_a_special_tax_is_questioned() {
+    with_chain(1, async |run| {
+        run.start_with("7,Thing 0,2.00,").await;
+        run.publish("tax_id,name,rate\nliquor,Liquor,15".to_owned())
+            .await;
+        run.publish("item_id,description,price,tax\n8,Thing 8,9.00,liquor".to_owned())
+            .await;
+
+        run.publish("item_id,description,price,tax\n8,Thing 8,9.00,standard".to_owned())
+            .await;
+        assert!(
+            run.questions.contains("from Liquor 15% to Sales tax 9%"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}
