@@ -605,6 +605,31 @@ pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Opt
     Some(Question(question.note()))
 }
 
+/// Asks about a store's file that changes what the chain's items sell for, as its catalog from before joining does.
+pub(crate) fn review_chain_items(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    let describe = |item: &Item| {
+        let terms = describe_sale_terms(item, state.tax(&item.tax));
+        format!("{} ({terms})", item.exact_price())
+    };
+
+    let mut changed = edited_items(change, state)
+        .into_iter()
+        .filter(|(old, new)| {
+            old != *new
+                && describe(old) != describe(new)
+                && state.is_from_head_office(&Record::Item(old.clone()))
+        });
+
+    let (old, new) = changed.next()?;
+    let question = admin::ChangesChainItems {
+        count: 1 + changed.count(),
+        name: &old.description,
+        old: describe(&old),
+        new: describe(new),
+    };
+    Some(Question(question.note()))
+}
+
 /// Asks about a new variant that its product has already, or that escapes a sales ban on the other variants.
 fn review_new_variants(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
     let written = written_items(records);

@@ -12,7 +12,7 @@ use catalog::{
 };
 use money::{Currency, Money, Rate, UnitCost};
 
-/// A store with one item, one department, one tax, one coupon and one manager.
+/// A store with one item, one department, one tax, one coupon and one manager. The item is the chain's.
 struct Store(DecisionSite);
 
 const LANE: Store = Store(DecisionSite::Lane(1));
@@ -100,6 +100,13 @@ impl AdminState for Store {
         self.item(item).and(UnitCost::parse("2.40", Currency::USD))
     }
 
+    fn is_from_head_office(&self, record: &catalog::Record) -> bool {
+        matches!(
+            (self.0, record),
+            (DecisionSite::Lane(_), catalog::Record::Item(_))
+        )
+    }
+
     fn recent_sales(&self, _: usize) -> Vec<Vec<(catalog::ItemId, money::Quantity)>> {
         Vec::new()
     }
@@ -151,6 +158,9 @@ save-records = [{ Settings = { tiers = { silver_minor = 50, gold_minor = 15 } } 
 save-item = { item = "tea", fields.price = "2.10" } | Catalog | asked Tea costs you 2.40, but sells for 2.10
 save-item = { item = "tea", fields = { price = "2.10", cost = "1.50" } } | Costs Catalog | saved
 save-item = { item = "tea", fields.cost = "0.02" } | Costs Catalog | asked
+file = "item_id,price\ntea,2.99" | Catalog | asked Items from head office that get another price
+file = "item_id,price\ntea,2.79" | Catalog | saved
+file = "item_id,price\ntea,2.99" # head office | Catalog | saved
 file = "item_id,price\ntea,2.10" # head office | Catalog | asked Tea costs you 2.40
 save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 20" } }] | Promotions | below its cost of 2.40
 save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\ntotal_amount_off = '50'" } }] | Promotions | a small sale is free
