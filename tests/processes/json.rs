@@ -132,7 +132,11 @@ async fn commands_at_a_running_lane_print_json() {
         &["code", "addresses"],
     );
     let counts = ["kind", "imported", "problems", "problem_count"];
-    check(&with_manager_auth(&["import", lane, &items]), DONE, &counts);
+    check(
+        &with_manager_auth(&["import", lane, &items, "--yes"]),
+        DONE,
+        &counts,
+    );
     let rows = "item_id,description,department,price,tax\nX1,Soap,grocery,one,none\n";
     let damaged = store.write("damaged.csv", rows);
     check(

@@ -5,7 +5,7 @@ use crate::common::*;
 
 /// Publishes an item's price with these options.
 fn publish(store: &Store, price: &str, options: &[&str]) -> (i32, Value) {
-    let rows = format!("item_id,description,department,price\nnew-jam,New jam,Pantry,{price}\n");
+    let rows = format!("item_id,description,department,price\nnew-jam,New jam,Preserves,{price}\n");
     let file = store.write("new-prices.csv", &rows);
     run_hq_command(store, &[&["publish", &file], options].concat())
 }

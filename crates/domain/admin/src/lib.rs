@@ -31,6 +31,7 @@ pub use items::{
     FAVORITES, TILES_MAX, blank_item, check_item, is_generated_number, look_up, parse_scan,
 };
 pub use products::ProductFields;
+pub use review::neighbors::review_neighbors;
 pub use review::regrouping::{regrouped, review_regrouping};
 pub use review::{
     describe_sale_terms, keep_unstated_terms, merge_effects, review_stock, terms_only_in_store,

@@ -3,6 +3,7 @@
 //! `effect` asks about its size. This module adds the mistakes that have no size, such as a name that matches nothing.
 
 mod effect;
+pub(crate) mod neighbors;
 pub(crate) mod regrouping;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +43,11 @@ pub(crate) fn review(
     notes.extend(review_records(&records, actor, state));
     notes.extend(review_promotions(offers, actor, state));
     notes.extend(review_taken_numbers(&records, state));
+
+    let mut new = Vec::from_iter(written_items(&records).into_values());
+    new.retain(|it| state.item(&it.id).is_none());
+    notes.extend(neighbors::review_neighbors(&new, state));
+
     notes.extend(review_new_product(&records, state));
     notes.extend(review_new_variants(&records, state));
     notes.extend(review_categories(&records, state));

@@ -1,6 +1,8 @@
 //! The data that a decision reads.
 
-use catalog::{Employee, Item, ItemId, Reference, TaxCategory};
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{Category, Employee, Item, ItemId, Reference, TaxCategory};
 use model::LocalTime;
 use money::UnitCost;
 
@@ -33,8 +35,31 @@ pub trait AdminState: Reference {
     fn promotions(&self) -> String;
 
     /// Visits items until `is_wanted` returns true, and returns whether it did. This may read the whole
-    /// catalog, so it is never used to decide on an item.
+    /// catalog, so it is never used to decide on a price.
     fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool;
+
+    /// Returns up to `limit` of the items that are on sale in each of these categories, but not below them.
+    fn items_in(
+        &self,
+        categories: &BTreeSet<Category>,
+        limit: usize,
+    ) -> BTreeMap<Category, Vec<Item>> {
+        let mut found = BTreeMap::<_, Vec<_>>::new();
+        let mut wanted = categories.len() * limit;
+
+        self.any_item(&mut |item| {
+            let category = item.category();
+            if !item.archived && categories.contains(&category) {
+                let items = found.entry(category).or_default();
+                if items.len() < limit {
+                    items.push(item.clone());
+                    wanted -= 1;
+                }
+            }
+            wanted == 0
+        });
+        found
+    }
 
     /// Returns whether more than `count` items are on sale.
     fn has_more_items_than(&self, count: usize) -> bool {

@@ -58,6 +58,8 @@ CREATE TABLE store_record (
     name TEXT NOT NULL,
     -- The name, number and codes as they are searched, each after a space.
     words TEXT NOT NULL,
+    -- An item's category, in lowercase.
+    category TEXT NOT NULL,
     is_active BIGINT NOT NULL,
     ms BIGINT NOT NULL,
     PRIMARY KEY (store, section, id)
@@ -66,6 +68,7 @@ CREATE INDEX store_record_by_time ON store_record (store, section, ms);
 CREATE INDEX store_record_by_number ON store_record (number);
 CREATE INDEX store_record_by_goods ON store_record (goods);
 CREATE INDEX store_record_by_name ON store_record (name);
+CREATE INDEX store_record_by_category ON store_record (store, category);
 
 -- The photos of items, whether a store or an operator added them.
 -- distributed by digest

@@ -51,6 +51,15 @@ CREATE TABLE published_code (
     PRIMARY KEY (code, item)
 );
 
+-- Every category, in lowercase, that a published item has been in.
+-- reference
+CREATE TABLE published_category (
+    category TEXT NOT NULL,
+    item TEXT NOT NULL,
+    number BIGINT NOT NULL,
+    PRIMARY KEY (category, item)
+);
+
 -- A cache of large publications, as prepared for the stores of one scope.
 -- reference
 CREATE TABLE publication_manifest (

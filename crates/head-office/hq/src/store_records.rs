@@ -1,6 +1,6 @@
 //! Keeps the values that each store has written itself, as its journals show them.
 
-use catalog::{Item, ItemCode, ItemId, Record, RecordId, RecordSection, fold_text};
+use catalog::{Category, Item, ItemCode, ItemId, Record, RecordId, RecordSection, fold_text};
 use itertools::Itertools;
 use ledger::{ChangeSet, ChangeSource, Fact, LaneId, RecordChange, StoreId, short_digest};
 
@@ -65,6 +65,11 @@ fn goods_key(item: &Item) -> String {
     }
 }
 
+/// Returns a category as the tables hold it.
+pub(crate) fn category_key(category: &Category) -> String {
+    indexable(&category.to_string().to_lowercase())
+}
+
 /// Returns the row of `store_record` for a record that the store has created, or keeps without the chain.
 fn listing(store: StoreId, change: &RecordChange) -> Option<Params> {
     let tag = store.tag();
@@ -92,6 +97,10 @@ fn listing(store: StoreId, change: &RecordChange) -> Option<Params> {
     let number = catalog::number_in(&id);
     let words = fold_text(&format!(" {name} {number} {codes}"));
     let is_merged = matches!(&change.record, Record::Item(item) if item.replacement().is_some());
+    let category = match &change.record {
+        Record::Item(item) => category_key(&item.category()),
+        _ => String::new(),
+    };
     let ms = change.revisions.latest().ms;
     Some(params![
         store,
@@ -103,7 +112,8 @@ fn listing(store: StoreId, change: &RecordChange) -> Option<Params> {
         indexable(&words),
         is_active,
         ms,
-        is_merged
+        is_merged,
+        category
     ])
 }
 
@@ -204,10 +214,10 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
         writes,
     )?;
     tx.execute_each(
-        "INSERT INTO store_record (store, section, id, number, goods, name, words, is_active, ms, is_merged)
-         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+        "INSERT INTO store_record (store, section, id, number, goods, name, words, is_active, ms, is_merged, category)
+         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
          ON CONFLICT (store, section, id) DO UPDATE SET goods = excluded.goods, name = excluded.name, words = excluded.words,
-         is_active = excluded.is_active, is_merged = excluded.is_merged,
+         is_active = excluded.is_active, is_merged = excluded.is_merged, category = excluded.category,
          ms = excluded.ms WHERE excluded.ms >= store_record.ms",
         created,
     )?;

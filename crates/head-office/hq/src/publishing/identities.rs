@@ -52,6 +52,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         taxes::review_unreached_taxes(change, state)?,
         taxes::review_missing_general_tax(change, state)?,
         terms::review_uneven_defaults(change, state)?,
+        terms::review_neighbors_in_stores(change, state)?,
         staff::review_last_manager(change, state)?,
         terms::review_partial_adoptions(change, state)?,
         taxes::review_untaxed_adoptions(&items, state),

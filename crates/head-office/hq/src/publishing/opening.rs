@@ -15,7 +15,7 @@ use crate::sql::Tx;
 use crate::{HeadOffice, Result};
 
 /// The number of stores that are compared. The oldest have had their own items for the longest time.
-const COMPARED_STORES_MAX: usize = 4;
+pub(super) const COMPARED_STORES_MAX: usize = 4;
 /// The number of different terms that are named, and of items for each.
 const KINDS_MAX: usize = 10;
 const NAMES_MAX: usize = 10;

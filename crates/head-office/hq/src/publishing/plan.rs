@@ -17,6 +17,7 @@ use super::slots::{self, ScopedWrite, Standing, start_range};
 use super::state::{LOOKUPS_MAX, ScopeState};
 use super::{PublishRequest, PublishScope, RowOutcome, identities, pilots};
 use crate::sql::{Tx, params};
+use crate::store_records::category_key;
 use crate::{HqError, Result, bail};
 
 /// The maximum number of examples in a finding.
@@ -139,6 +140,7 @@ pub(super) struct PublishPlan {
     deviations: BTreeMap<RecordKey, BTreeSet<RecordField>>,
     standing: Standing,
     codes: BTreeSet<(String, String)>,
+    categories: BTreeSet<(String, String)>,
 }
 
 /// Returns the write that a scope's slot holds at the time when `new` starts in a time zone.
@@ -735,6 +737,12 @@ impl PublishPlan {
             let codes = item.codes.iter().map(|code| indexable(&code.key()));
             self.codes
                 .extend(codes.map(|code| (code, new.key.1.clone())));
+
+            if new.creates() || new.record.states("department") || new.record.states("subcategory")
+            {
+                self.categories
+                    .insert((category_key(&item.category()), new.key.1.clone()));
+            }
         }
 
         let outcome = if before.is_none() {
@@ -765,6 +773,14 @@ impl PublishPlan {
             self.codes
                 .iter()
                 .map(|(code, item)| params![code, item, number]),
+        )?;
+
+        tx.execute_each(
+            "INSERT INTO published_category (category, item, number) VALUES ($1, $2, $3)
+             ON CONFLICT (category, item) DO UPDATE SET number = excluded.number",
+            self.categories
+                .iter()
+                .map(|(category, item)| params![category, item, number]),
         )?;
 
         // Stores have refused the writes to a record that they lacked until now.

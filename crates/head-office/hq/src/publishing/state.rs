@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use admin::{AdminState, DecisionSite};
 use catalog::{
-    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, RecordField,
-    RecordId, RecordKey, RecordSection, Reference, Settings, TaxCategory, TaxId,
+    Category, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record,
+    RecordField, RecordId, RecordKey, RecordSection, Reference, Settings, TaxCategory, TaxId,
 };
 use itertools::Itertools;
 use ledger::StoreId;
@@ -21,6 +21,7 @@ use super::scopes::{PublishScope, ScopeStore};
 use super::slots::{self, OwnWrite, ScopedWrite, Slots};
 use crate::segments::Branch;
 use crate::sql::{Cbor, Tx, params};
+use crate::store_records::category_key;
 use crate::{HqError, Result};
 
 /// The number of records above which reading the whole catalog is faster than looking up each one.
@@ -762,6 +763,30 @@ impl<'a> ScopeState<'a> {
         Ok(sales)
     }
 
+    /// Returns up to `limit` of the chain's items that have been in a category, and as many of the store's own.
+    fn past_members(&self, category: &Category, limit: usize) -> Result<BTreeSet<ItemId>> {
+        let (category, limit) = (category_key(category), limit as u64);
+        let [chain, region, store] = &self.lineage;
+        let mut items = self.tx.query(
+            "SELECT item FROM published_category WHERE category = $1 AND EXISTS (
+                SELECT 1 FROM published_write WHERE section = $2 AND id = published_category.item
+                AND scope IN ($3, $4, $5) AND replaced_by = 0
+             ) ORDER BY number DESC, item LIMIT $6",
+            params![category, RecordSection::Items, chain, region, store, limit],
+            ItemId,
+        )?;
+
+        if let Some(store) = self.owner(RecordSection::Items) {
+            let sql = "SELECT id FROM store_record WHERE store = $1 AND category = $2 AND is_active = 1 ORDER BY id LIMIT $3";
+            items.append(
+                &mut self
+                    .tx
+                    .query(sql, params![store, category, limit], ItemId)?,
+            );
+        }
+        Ok(BTreeSet::from_iter(items))
+    }
+
     /// Returns the items that have ever had a code.
     fn past_holders(&self, code: &ItemCode) -> Result<Vec<String>> {
         if let Some(codes) = self.codes.get() {
@@ -870,6 +895,28 @@ impl AdminState for ScopeState<'_> {
 
     fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool {
         all!(self, Items, Item).iter().any(is_wanted)
+    }
+
+    fn items_in(
+        &self,
+        categories: &BTreeSet<Category>,
+        limit: usize,
+    ) -> BTreeMap<Category, Vec<Item>> {
+        let members = categories
+            .iter()
+            .map(|it| (it, self.or_default(self.past_members(it, limit))));
+        let members = members.collect_vec();
+        if members.iter().map(|(_, ids)| ids.len()).sum::<usize>() > LOOKUPS_MAX {
+            self.load_catalog();
+        }
+
+        let mut found = BTreeMap::new();
+        for (category, ids) in members {
+            let items = ids.iter().filter_map(|id| self.item(id));
+            let current = items.filter(|it| !it.archived && it.category() == *category);
+            found.insert(category.clone(), current.take(limit).collect());
+        }
+        found
     }
 
     /// Returns the published cost. The stores' average costs differ from each other.

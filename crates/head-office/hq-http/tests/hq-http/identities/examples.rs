@@ -3031,3 +3031,51 @@ async fn an_old_export_that_ends_a_special_tax_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_new_item_is_compared_with_its_category_wherever_that_is_kept() {
+    let terms = [
+        ("age_min", "21", ", 21+"),
+        ("deposit", "0.10", ", +0.10"),
+        ("tax", "none", " 0%"),
+    ];
+
+    for ((column, cell, usual), is_at_head_office) in
+        terms.into_iter().flat_map(|it| [(it, false), (it, true)])
+    {
+        with_chain(1, async |run| {
+            run.start_with("7,Thing 0,2.00,").await;
+
+            let header = "item_id,description,price,department";
+            let neighbors = format!(
+                "{header},{column}\n11,Thing 11,2.00,Drinks,{cell}\n12,Thing 12,2.00,Drinks,{cell}"
+            );
+            if is_at_head_office {
+                run.publish(neighbors).await;
+            } else {
+                run.shops[1].import(&neighbors, run.now_ms);
+            }
+            run.sync_all().await;
+
+            for (file, is_asked) in [
+                (format!("{header}\n21,Thing 21,2.00,Toys"), false),
+                (
+                    format!("{header},{column}\n22,Thing 22,2.00,Drinks,{cell}"),
+                    false,
+                ),
+                (format!("{header}\n23,Thing 23,2.00,Drinks"), true),
+            ] {
+                run.publish(file.clone()).await;
+
+                let asked = run.questions.matches("in their category have").count();
+                assert_eq!(asked, usize::from(is_asked), "{file}: {}", run.questions);
+                assert!(
+                    !is_asked || run.questions.contains(usual),
+                    "{}",
+                    run.questions
+                );
+            }
+        })
+        .await;
+    }
+}

@@ -12,6 +12,7 @@ use itertools::Itertools;
 
 use super::{NAMES_MAX, distinct, list};
 use crate::Result;
+use crate::publishing::opening::COMPARED_STORES_MAX;
 use crate::publishing::state::ScopeState;
 
 /// The fields besides the price that decide what a customer pays, and who may buy.
@@ -115,6 +116,42 @@ pub(super) fn review_uneven_defaults(
             question.followed_by(i18n::admin::WithoutDefaults { stores }.note())
         }
     }))
+}
+
+/// Asks about new items that lack a term which is usual in their category in one of the oldest stores.
+pub(super) fn review_neighbors_in_stores(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    let new = change.records.iter().filter_map(|record| match record {
+        Record::Item(item) if state.item(&item.id).is_none() => Some(item),
+        _ => None,
+    });
+    let mut new = new.collect_vec();
+
+    // A new variant takes its terms from the others in each store.
+    if new.iter().any(|it| it.product().is_some()) {
+        let mut products = BTreeSet::new();
+        state.each_item(&mut |item| products.extend(item.product().cloned()));
+        new.retain(|it| it.product().is_none_or(|id| !products.contains(id)));
+    }
+
+    // The rules ask about what the whole scope has.
+    if new.is_empty() || state.stores.len() < 2 || admin::review_neighbors(&new, state).is_some() {
+        return Ok(None);
+    }
+
+    let oldest_first = state.stores.iter().sorted_by_key(|it| it.enrolled_ms);
+    for store in oldest_first.take(COMPARED_STORES_MAX) {
+        let own = state.of_store(store.store)?;
+        let question = admin::review_neighbors(&new, &own);
+        own.check()?;
+
+        if question.is_some() {
+            return Ok(question);
+        }
+    }
+    Ok(None)
 }
 
 /// Asks about items that move out of a store's rules, or to a category for which it has defaults of its own. Only new
