@@ -16,7 +16,7 @@ fn in_english(questions: &[admin::Question]) -> String {
     questions
         .iter()
         .map(|it| it.localize(catalog::Language::English))
-        .join(" ")
+        .join("\n")
 }
 
 #[derive(Clone, Debug, thiserror::Error)]

@@ -83,7 +83,7 @@ pub enum ImportError {
     Refused(AdminRefusal),
     #[error("{0}")]
     Unavailable(String),
-    #[error("{} Nothing was changed. To import the file anyway, add --yes, or confirm=true in the API.", .0.join(" "))]
+    #[error("{}\nNothing was changed. To import the file anyway, add --yes, or confirm=true in the API.", .0.join("\n"))]
     Unconfirmed(Vec<String>),
 }
 
