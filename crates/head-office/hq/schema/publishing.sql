@@ -28,7 +28,7 @@ CREATE TABLE publication_scope (
     PRIMARY KEY (scope, number)
 );
 
--- The published records. `replaced_by` is 0 while a write stands, and -1 once it has been withdrawn.
+-- The published records. `replaced_by` is 0 while a write stands, and the negated number of its withdrawal after that.
 -- reference
 CREATE TABLE published_write (
     section BIGINT NOT NULL,

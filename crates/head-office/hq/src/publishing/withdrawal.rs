@@ -1,6 +1,6 @@
 //! Withdraws publications.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{Actor, AdminState, Permit, Question};
 use catalog::{
@@ -107,13 +107,13 @@ fn has_added_tax(tx: &Tx<'_>, it: &ScopedWrite, now_ms: u64) -> Result<bool> {
     }))
 }
 
-/// Ends these writes, and restores those that they have covered.
-fn mark_withdrawn(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<()> {
+/// Ends these writes with the publication `withdrawal`, and restores those that they have covered.
+fn mark_withdrawn(tx: &Tx<'_>, void: &[ScopedWrite], withdrawal: u64) -> Result<()> {
     tx.run_each(
-        "UPDATE published_write SET replaced_by = CASE WHEN number = $4 THEN -1 ELSE 0 END
+        "UPDATE published_write SET replaced_by = CASE WHEN number = $4 THEN 0 - CAST($5 AS BIGINT) ELSE 0 END
          WHERE section = $1 AND id = $2 AND scope = $3 AND (number = $4 OR replaced_by = $4)",
         void.iter()
-            .map(|it| params![it.key.0, it.key.1, it.scope, it.write.origin]),
+            .map(|it| params![it.key.0, it.key.1, it.scope, it.write.origin, withdrawal]),
     )
 }
 
@@ -162,9 +162,43 @@ fn is_creation(it: &ScopedWrite) -> bool {
     it.key.0 == RecordSection::Items && it.creates() && !matches!(it.scope, PublishScope::Store(_))
 }
 
+/// Returns for each creation the publication since which the chain has had the item without a break. That is an earlier
+/// one if it was withdrawn only after the item had been repeated.
+fn first_origins(tx: &Tx<'_>, created: &[&ScopedWrite]) -> Result<Vec<u64>> {
+    let sql = "SELECT 0 - replaced_by, body FROM published_write
+               WHERE section = $1 AND id = $2 AND scope = $3 AND replaced_by < 0 ORDER BY number DESC";
+    let each = created
+        .iter()
+        .map(|it| params![it.key.0, it.key.1, it.scope]);
+
+    let mut withdrawn = BTreeMap::<_, Vec<_>>::new();
+    for (withdrawal, Cbor(write)) in tx.fetch_each::<(u64, Cbor<ScopedWrite>)>(sql, each)? {
+        if is_creation(&write) {
+            let lifetimes = withdrawn.entry((write.key, write.scope)).or_default();
+            lifetimes.push(write.write.origin..withdrawal);
+        }
+    }
+
+    let first_origin = |creation: &&ScopedWrite| {
+        let lifetimes = withdrawn.get(&(creation.key.clone(), creation.scope.clone()));
+        let mut origin = creation.write.origin;
+        for lifetime in lifetimes.into_iter().flatten() {
+            if lifetime.contains(&origin) {
+                origin = lifetime.start;
+            }
+        }
+        origin
+    };
+    Ok(created.iter().map(first_origin).collect())
+}
+
 /// Ends and returns the later edits of each item that the chain no longer has without `void`. They would otherwise apply
 /// to the stores' own goods that were merged into it, which may be something else.
-fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedWrite>> {
+fn withdraw_later_edits(
+    tx: &Tx<'_>,
+    void: &[ScopedWrite],
+    withdrawal: u64,
+) -> Result<Vec<ScopedWrite>> {
     let is_stated = |it: &&ScopedWrite| !matches!(it.record, RecordWrite::Implied(_));
     let mut created = Vec::from_iter(void.iter().filter(|it| is_creation(it)));
 
@@ -184,18 +218,20 @@ fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedW
     };
     created.retain(|first| !is_created_without(first, &first.scope));
 
+    let origins = first_origins(tx, &created)?;
+
     // Ending an edit uncovers the one before it.
     let mut ended = Vec::new();
     loop {
         let standing = slots::standing(tx, created.iter().map(|it| &it.key))?;
-        let later = created.iter().flat_map(|first| {
+        let later = created.iter().zip(&origins).flat_map(|(first, origin)| {
             let edits = standing
                 .get(&first.key)
                 .into_iter()
                 .flatten()
                 .filter(is_stated);
             edits.filter(|it| {
-                it.write.origin > first.write.origin
+                it.write.origin > *origin
                     && (first.scope == PublishScope::Chain || first.scope == it.scope)
                     && !is_created_without(first, &it.scope)
                     && !protects_a_stores_item(it)
@@ -206,7 +242,7 @@ fn withdraw_later_edits(tx: &Tx<'_>, void: &[ScopedWrite]) -> Result<Vec<ScopedW
         if later.is_empty() {
             return Ok(ended);
         }
-        mark_withdrawn(tx, &later)?;
+        mark_withdrawn(tx, &later, withdrawal)?;
         ended.extend(later);
     }
 }
@@ -374,8 +410,9 @@ impl HeadOffice {
                 }
             }
 
-            mark_withdrawn(tx, &void)?;
-            let edits = withdraw_later_edits(tx, &void)?;
+            let stamp = lock.stamp(now_ms);
+            mark_withdrawn(tx, &void, stamp.origin)?;
+            let edits = withdraw_later_edits(tx, &void, stamp.origin)?;
 
             // An error rolls the transaction back.
             let mut questions = Vec::new();
@@ -409,7 +446,7 @@ impl HeadOffice {
 
             // A store that skips the withdrawn publication still needs the taxes that remain.
             let remaining = slots::standing(tx, &added_taxes)?;
-            let mut writes = slots::restate(tx, void, &lock.stamp(now_ms))?;
+            let mut writes = slots::restate(tx, void, &stamp)?;
             writes.extend(remaining.into_values().flatten());
 
             let purpose = PublicationPurpose::Withdrawal { of: number };

@@ -3079,3 +3079,35 @@ async fn a_new_item_is_compared_with_its_category_wherever_that_is_kept() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_store_gets_its_price_back_in_whichever_order_an_items_publications_are_withdrawn() {
+    for is_oldest_first in [true, false] {
+        with_chain(1, async |run| {
+            let item = run
+                .start_with(&format!("7,Thing 0,9.00,{}", BARCODES[0]))
+                .await;
+            let row = |price| format!("{HEADER}\n{},Thing 0,{price},{}", item.id, BARCODES[0]);
+
+            let first = run.publish(row("9.00")).await;
+            run.sync_all().await;
+            run.publish(format!("item_id,price\n{},10.50", item.id))
+                .await;
+            run.sync_all().await;
+            let repeated = run.publish(row("10.60")).await;
+            run.sync_all().await;
+            assert_eq!(run.price_in(0, "7"), Some(1060));
+
+            let mut numbers = [repeated, first].map(Option::unwrap);
+            if is_oldest_first {
+                numbers.reverse();
+            }
+            for number in numbers {
+                run.withdraw(number).await;
+                run.sync_all().await;
+            }
+            assert_eq!(run.price_in(0, "7"), Some(900), "{is_oldest_first}");
+        })
+        .await;
+    }
+}
