@@ -1244,6 +1244,7 @@ admin-spreads-untaxed = Items that have no tax in their store, and would have no
 admin-tax-namesake = Another tax is also called { $name }, and its items stay at { $rate }. To change them too, edit that tax as well.
 admin-ends-terms = Items that lose their minimum age, their deposit or their special tax: { $count }. For example, { $name } goes from { $old } to { $new }. To keep the old terms, correct the cell or leave the column unused.
 admin-unlike-neighbors = New items without the minimum age, deposit or tax that the others in their category have: { $count }. For example, { $name } would sell with { $terms }, but { $other } sells with { $usual }.
+admin-unlike-variants = In { $store }, { $name } would sell with { $terms }, but { $other } sells there with { $usual }. To make them alike, change the new variant for that store afterward.
 admin-changes-chain-items = Items from head office that get another price, tax, minimum age or deposit in this store: { $count }. For example, { $name } goes from { $old } to { $new }. Check that the file is up to date.
 admin-tax-unreached = Stores in which some items keep another tax: { $count }. For example, { $store } goes on charging { $name } ({ $rate }). To change that too, publish the rate to that store for the tax “{ $id }”.
 admin-empty-tax = Items that will be sold without tax, because their tax cell is empty: { $count }. One of them is { $name }. Write the tax, or “none” if that is right.

@@ -1213,6 +1213,7 @@ admin-spreads-untaxed = Artículos sin impuesto en su tienda, que tampoco lo ten
 admin-tax-namesake = Otro impuesto también se llama { $name }, y sus artículos siguen al { $rate }. Para cambiarlos también, edite además ese impuesto.
 admin-ends-terms = Artículos que pierden su edad mínima, su depósito o su impuesto especial: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }. Para conservar las condiciones anteriores, corrija la celda o deje la columna sin usar.
 admin-unlike-neighbors = Artículos nuevos sin la edad mínima, el depósito o el impuesto que tienen los demás de su categoría: { $count }. Por ejemplo, { $name } se vendería con { $terms }, pero { $other } se vende con { $usual }.
+admin-unlike-variants = En { $store }, { $name } se vendería con { $terms }, pero { $other } se vende allí con { $usual }. Para igualarlos, cambie después la nueva variante para esa tienda.
 admin-changes-chain-items = Artículos de la central que reciben otro precio, impuesto, edad mínima o depósito en esta tienda: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }. Compruebe que el archivo esté al día.
 admin-tax-unreached = Tiendas en las que algunos artículos conservan otro impuesto: { $count }. Por ejemplo, { $store } sigue cobrando { $name } ({ $rate }). Para cambiarlo también, publique el tipo en esa tienda para el impuesto «{ $id }».
 admin-empty-tax = Artículos que se venderán sin impuesto porque su celda de impuesto está vacía: { $count }. Uno de ellos es { $name }. Escriba el impuesto, o «none» si es correcto.

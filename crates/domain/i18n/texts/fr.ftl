@@ -1213,6 +1213,7 @@ admin-spreads-untaxed = Articles sans taxe dans leur magasin, et qui n’en aura
 admin-tax-namesake = Une autre taxe s’appelle aussi { $name }, et ses articles restent à { $rate }. Pour les changer aussi, modifiez également cette taxe.
 admin-ends-terms = Articles qui perdent leur âge minimum, leur consigne ou leur taxe particulière : { $count }. Par exemple, { $name } passe de { $old } à { $new }. Pour garder les conditions actuelles, corrigez la cellule ou laissez la colonne inutilisée.
 admin-unlike-neighbors = Nouveaux articles sans l’âge minimum, la consigne ou la taxe des autres articles de leur catégorie : { $count }. Par exemple, { $name } serait vendu avec { $terms }, alors que { $other } l’est avec { $usual }.
+admin-unlike-variants = À { $store }, { $name } serait vendu avec { $terms }, alors que { $other } y est vendu avec { $usual }. Pour les aligner, modifiez ensuite la nouvelle variante pour ce magasin.
 admin-changes-chain-items = Articles du siège dont le prix, la taxe, l’âge minimum ou la consigne change dans ce magasin : { $count }. Par exemple, { $name } passe de { $old } à { $new }. Vérifiez que le fichier est à jour.
 admin-tax-unreached = Magasins où certains articles gardent une autre taxe : { $count }. Par exemple, { $store } applique toujours { $name } ({ $rate }). Pour la changer aussi, publiez le taux dans ce magasin pour la taxe « { $id } ».
 admin-empty-tax = Articles qui seront vendus sans taxe, car leur cellule de taxe est vide : { $count }. L’un d’eux est { $name }. Indiquez la taxe, ou « none » si c’est voulu.

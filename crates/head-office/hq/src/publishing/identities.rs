@@ -67,6 +67,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     Ok(merges
         .into_iter()
         .chain(terms::review_moves(change, state)?)
+        .chain(terms::review_variants_in_stores(change, state)?)
         .chain(taxes::review_local_taxes(change, state)?)
         .chain(taxes::review_brought_taxes(change, state)?)
         .chain(notes.into_iter().flatten())

@@ -584,6 +584,34 @@ impl<'a> ScopeState<'a> {
         Ok(writers)
     }
 
+    /// Returns for each store those of these records that it has written itself, or in which a narrower scope sets one of
+    /// `fields` for it.
+    pub fn stores_with_own_versions(
+        &self,
+        keys: &[&RecordKey],
+        fields: &[&str],
+    ) -> Result<BTreeMap<StoreId, BTreeSet<RecordKey>>> {
+        let mut found = BTreeMap::<_, BTreeSet<_>>::new();
+        for (store, key) in self.writers_of(keys)? {
+            found.entry(store).or_default().insert(key);
+        }
+
+        let standing = slots::standing(self.tx, keys.iter().copied())?;
+        for write in standing.into_values().flatten() {
+            let sets_field = fields.iter().any(|it| write.record.states(it));
+            if !sets_field || self.lineage.contains(&write.scope.to_string()) {
+                continue;
+            }
+            for store in &self.stores {
+                if store.scopes().contains(&write.scope) {
+                    let keys = found.entry(store.store).or_default();
+                    keys.insert(write.key.clone());
+                }
+            }
+        }
+        Ok(found)
+    }
+
     /// Returns the fields of these records in which some store's own value is in effect, and differs from the published one.
     pub fn deviations(
         &self,

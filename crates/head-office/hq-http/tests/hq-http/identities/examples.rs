@@ -3111,3 +3111,54 @@ async fn a_store_gets_its_price_back_in_whichever_order_an_items_publications_ar
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_hears_of_a_new_variant_that_is_unlike_the_others_in_a_store() {
+    let terms = [
+        ("tax", "vape", "standard", "Vape 20%"),
+        ("age_min", "18", "21", "18+"),
+        ("deposit", "0.05", "0.10", "+0.05"),
+    ];
+
+    for ((column, chains, stores, shown), is_published) in
+        itertools::iproduct!(terms, [true, false])
+    {
+        with_chain(1, async |run| {
+            run.start_with("7,Thing 0,2.00,").await;
+            run.publish("tax_id,name,rate\nvape,Vape,20".to_owned())
+                .await;
+
+            let header = "item_id,description,option,group,price";
+            run.publish(format!(
+                "{header},{column}\n41,Thing 4 pod,Mint,va,15,{chains}"
+            ))
+            .await;
+            run.publish(format!("{header}\n42,Thing 4 pod,Berry,va,15"))
+                .await;
+            assert!(!run.questions.contains("sells there"), "{}", run.questions);
+            run.sync_all().await;
+
+            let file = format!("item_id,{column}\n41,{stores}\n42,{stores}");
+            if is_published {
+                let mut request = PublishRequest::of_files("Ada", rows(&file));
+                request.scopes = vec![PublishScope::Store(run.shops[1].id())];
+                run.submit(request).await;
+            } else {
+                run.shops[1].import(&file, run.now_ms);
+            }
+            run.sync_all().await;
+
+            run.publish(format!("{header}\n43,Thing 4 pod,Mango,va,15"))
+                .await;
+            run.sync_all().await;
+
+            // The new variant is like the others, or head office has been told.
+            let [old, new] = ["41", "43"].map(|it| run.shops[1].scan(it).unwrap());
+            let is_alike =
+                (&old.tax, old.age_min, old.deposit) == (&new.tax, new.age_min, new.deposit);
+            let is_told = run.questions.contains(&format!("{shown}, but"));
+            assert_ne!(is_alike, is_told, "{column}: {}", run.questions);
+        })
+        .await;
+    }
+}

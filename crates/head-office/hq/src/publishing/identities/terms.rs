@@ -13,7 +13,7 @@ use itertools::Itertools;
 use super::{NAMES_MAX, distinct, list};
 use crate::Result;
 use crate::publishing::opening::COMPARED_STORES_MAX;
-use crate::publishing::state::ScopeState;
+use crate::publishing::state::{LOOKUPS_MAX, ScopeState};
 
 /// The fields besides the price that decide what a customer pays, and who may buy.
 const TERMS: [&str; 4] = ItemValue::fields(["tax", "age_min", "deposit", "kit"]);
@@ -152,6 +152,84 @@ pub(super) fn review_neighbors_in_stores(
         }
     }
     Ok(None)
+}
+
+/// Asks about new variants that take a term from the scope's other variants, where some store's have another.
+pub(super) fn review_variants_in_stores(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<Note>> {
+    let mut new = BTreeMap::<_, Vec<_>>::new();
+    for write in change.writes.iter().filter(|it| it.creates()) {
+        if let Some(Record::Item(item)) = write.apply(None)
+            && let Some(product) = item.product()
+            && state.item(&item.id).is_none()
+        {
+            new.entry(product.0.clone())
+                .or_default()
+                .push((write, item));
+        }
+    }
+    if new.is_empty() || state.stores.len() < 2 {
+        return Ok(Vec::new());
+    }
+
+    // An item without variants gives its id to the product that it becomes.
+    let mut variants = BTreeMap::new();
+    state.each_item(&mut |item| {
+        let product = item.product().map_or(&item.id.0, |it| &it.0);
+        if let Some(added) = new.get(product).filter(|_| !item.archived) {
+            let key = (RecordSection::Items, item.id.0.clone());
+            variants.insert(key, (item.clone(), added));
+        }
+    });
+
+    let deviating = state.stores_with_own_versions(&variants.keys().collect_vec(), &TERMS)?;
+    let mut notes = Vec::new();
+    for (store, keys) in deviating {
+        let own = state.of_store(store)?;
+        let describe = |item: &Item| admin::describe_sale_terms(item, own.tax(&item.tax));
+
+        if keys.len() > LOOKUPS_MAX {
+            own.load_catalog();
+        }
+
+        let existing = keys.iter().filter_map(|key| variants.get(key));
+        let mut pairs = existing.flat_map(|(old, added)| added.iter().map(move |new| (old, new)));
+        let differing = pairs.find_map(|(chains, (write, added))| {
+            let local = own.item(&chains.id).filter(|it| !it.archived)?;
+
+            // The store fills in the terms that are left open.
+            let blank = Item::blank(added.id.clone(), added.price.currency());
+            let [chains, written, blank] =
+                [chains, added, &blank].map(|it| Record::Item(it.clone()));
+            let mut sold = Record::Item(local.clone());
+            for field in TERMS.into_iter().filter(|field| write.states(field)) {
+                let value = written.field_value(field);
+                let is_open = field != "tax" && value == blank.field_value(field);
+                if !is_open && value == chains.field_value(field) {
+                    sold.copy_field(&written, field);
+                }
+            }
+            let Record::Item(sold) = sold else {
+                return None;
+            };
+
+            let [terms, usual] = [&sold, &local].map(describe);
+            let is_unlike = terms != usual;
+            let question = i18n::admin::UnlikeVariants {
+                store: &own.stores[0].name,
+                name: &added.description,
+                terms,
+                other: &local.description,
+                usual,
+            };
+            is_unlike.then(|| question.note())
+        });
+        notes.extend(differing);
+        own.check()?;
+    }
+    Ok(distinct(notes).collect())
 }
 
 /// Asks about items that move out of a store's rules, or to a category for which it has defaults of its own. Only new
