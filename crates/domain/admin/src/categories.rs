@@ -18,8 +18,7 @@ pub(crate) fn set_defaults(
     defaults: CategoryDefaults,
     state: &dyn AdminState,
 ) -> Vec<Record> {
-    let before = state.settings();
-    let mut after = Settings::clone(&before);
+    let mut after = Settings::clone(&state.settings());
     if defaults.ebt == Some(true) {
         after.accept_ebt();
     }
@@ -37,6 +36,15 @@ pub(crate) fn set_defaults(
         false
     });
 
+    let mut records = follow_defaults(items, &after, state);
+    records.push(Record::Settings(after));
+    records
+}
+
+/// Returns those of a category's `items` that change with the defaults in `after`.
+fn follow_defaults(items: Vec<Item>, after: &Settings, state: &dyn AdminState) -> Vec<Record> {
+    let before = state.settings();
+
     // Without an earlier default, the items that differ from most others were set apart. The store's tax breaks a tie.
     let stores_tax = catalog::default_tax(&state.taxes()).map(TaxId);
     let counts = items.iter().map(|it| &it.tax).sorted().dedup_with_count();
@@ -46,14 +54,13 @@ pub(crate) fn set_defaults(
 
     let mut records = Vec::new();
     for item in items {
-        let [mut old, new] = [&*before, &after].map(|it| it.defaults_of(&item.category()));
+        let [mut old, new] = [&*before, after].map(|it| it.defaults_of(&item.category()));
         old.tax = old.tax.or_else(|| usual_tax.clone());
 
         let mut changed = item.clone();
         followed(&CategoryDefaults::of(&item), &old, new).apply(&mut changed);
         records.extend((changed != item).then_some(Record::Item(changed)));
     }
-    records.push(Record::Settings(after));
     records
 }
 
