@@ -2,10 +2,11 @@
 //!
 //! Defaults are copied into each item, so that an item says everything about how it is sold.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    Category, CategoryDefaults, Item, Record, RecordField, Settings, StatedTerms, TaxId,
+    Category, CategoryDefaults, Item, Record, RecordField, RecordSection, RecordWrite, Settings,
+    StatedTerms, TaxId,
 };
 use itertools::Itertools;
 
@@ -64,32 +65,61 @@ fn follow_defaults(items: Vec<Item>, after: &Settings, state: &dyn AdminState) -
     records
 }
 
-/// Returns the other items that change when `records` put earlier defaults back, as an undo does. They have taken the
-/// later defaults in the meantime.
-pub(crate) fn follow_restored_defaults(records: &[Record], state: &dyn AdminState) -> Vec<Record> {
+/// Adds the writes by which items follow the defaults that `writes` change, as a file or an undo may.
+pub(crate) fn follow_written_defaults(writes: &mut Vec<RecordWrite>, state: &dyn AdminState) {
     let before = state.settings();
-    let after = records.iter().find_map(|record| match record {
-        Record::Settings(after) if after.categories != before.categories => Some(after),
-        _ => None,
-    });
-    let Some(after) = after else {
-        return Vec::new();
+    let after = writes
+        .iter()
+        .filter(|it| it.key().0 == RecordSection::Settings)
+        .find_map(|it| it.apply(Some(&Record::Settings(Settings::clone(&before)))));
+    let Some(Record::Settings(mut after)) = after else {
+        return;
     };
+    if after.categories == before.categories {
+        return;
+    }
 
-    let written = BTreeSet::from_iter(records.iter().map(Record::key));
-    let mut followers = Vec::new();
+    // An item cannot be sold with a tax that does not exist.
+    let places = BTreeMap::from_iter(writes.iter().map(RecordWrite::key).zip(0_usize..));
+    for defaults in after.categories.values_mut() {
+        defaults.tax.take_if(|id| {
+            state.tax(id).is_none() && !places.contains_key(&(RecordSection::Taxes, id.0.clone()))
+        });
+    }
+
+    // Items are compared with the others that take their tax from the same default.
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
     state.any_item(&mut |item| {
-        let [old, new] = [&*before, after].map(|it| it.defaults_of(&item.category()));
-        if old != new {
-            let mut changed = item.clone();
-            followed(&CategoryDefaults::of(item), &old, new).apply(&mut changed);
-            followers.extend((changed != *item).then_some(Record::Item(changed)));
+        let category = item.category();
+        if before.defaults_of(&category) != after.defaults_of(&category) {
+            let has_tax =
+                |it: &Category| after.categories.get(it).is_some_and(|it| it.tax.is_some());
+            let source = category.lineage().find(has_tax);
+            groups.entry(source).or_default().push(item.clone());
         }
         false
     });
 
-    followers.retain(|it| !written.contains(&it.key()));
-    followers
+    let followers = groups
+        .into_values()
+        .flat_map(|items| follow_defaults(items, &after, state));
+    for new in followers {
+        let key = new.key();
+        let Some(old) = state.item(&key.1.as_str().into()) else {
+            continue;
+        };
+        let followed = RecordWrite::select(&new, Record::Item(old).changed_fields(&new));
+
+        // An item's own row decides the fields that it states.
+        match (places.get(&key).map(|place| &mut writes[*place]), followed) {
+            (None, followed) => writes.push(followed),
+            (Some(RecordWrite::Item(_, stated)), RecordWrite::Item(_, mut values)) => {
+                values.retain(|value| stated.iter().all(|it| it.field() != value.field()));
+                stated.append(&mut values);
+            }
+            (Some(_), _) => {}
+        }
+    }
 }
 
 /// Returns those of the `new` defaults that an item with the terms `own` takes over.

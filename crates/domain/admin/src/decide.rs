@@ -31,6 +31,10 @@ fn try_decide(
     let restated = restated_field(&request.command, state);
     let mut inherited_costs = Vec::new();
     let whole = |records: Vec<Record>| Vec::from_iter(records.into_iter().map(RecordWrite::from));
+    let with_followers = |mut writes: Vec<RecordWrite>| {
+        categories::follow_written_defaults(&mut writes, state);
+        writes
+    };
     let mut writes = match request.command {
         AdminCommand::SaveItem { item, fields } => whole(items::save(item, &fields, state)?),
         AdminCommand::SaveItems(edits) => whole(items::save_all(&edits, state)?),
@@ -44,11 +48,8 @@ fn try_decide(
         AdminCommand::SetCategoryDefaults(category, defaults) => {
             whole(categories::set_defaults(category, defaults, state))
         }
-        AdminCommand::SaveRecords(mut records) => {
-            records.extend(categories::follow_restored_defaults(&records, state));
-            whole(records)
-        }
-        AdminCommand::Import(writes) => writes,
+        AdminCommand::SaveRecords(records) => with_followers(whole(records)),
+        AdminCommand::Import(writes) => with_followers(writes),
     };
 
     resolve_numbers(&mut writes, is_file, state);

@@ -176,6 +176,9 @@ file = "tax_id,name,rate\ncity,City,0.25" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,0" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,80" # head office | Catalog | unusually high
 set-category-defaults = ["other", { age_min = 21 }] | Catalog | Tea goes from No tax 8% to No tax 8%, 21+
+import = [{ Settings = [{ categories.other.age_min = 21 }, ["categories.other.age_min"]] }] | Catalog Settings | Tea goes from No tax 8% to No tax 8%, 21+
+import = [{ Settings = [{ categories.other.age_min = 21 }, ["categories.other.age_min"]] }, { Item = ["tea", [{ brand = "Acme" }]] }] | Catalog Settings | to No tax 8%, 21+
+import = [{ Settings = [{ categories.other.tax = "typo" }, ["categories.other.tax"]] }] | Settings | Tea keeps No tax 8%
 import = [{ Settings = [{}, ["time_zone"]] }] | Settings | {"time_zone"}
 import = [{ Settings = [{}, ["permissions.no-sale"]] }] | Settings Staff | saved
 import = [{ Item = ["jam", [{ brand = "Acme" }]] }] | View | No item or employee has the number jam
