@@ -9,8 +9,8 @@ pub(crate) mod regrouping;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    CategoryDefaults, Item, ItemFilter, ItemId, PromotionRecord, Record, RecordId, Settings,
-    StatedTerms, TaxCategory, TaxId,
+    CategoryDefaults, Item, ItemFilter, ItemId, PromotionRecord, Record, RecordId, Reference,
+    Settings, StatedTerms, TaxCategory, TaxId,
 };
 use i18n::{Note, admin};
 use itertools::Itertools;
@@ -432,7 +432,11 @@ pub fn terms_only_in_store(pairs: &[(Item, Item)]) -> Option<Note> {
 }
 
 /// Lists an item's tax, minimum age and deposit in a form that needs no translation, such as `Liquor 10%, 21+, +0.10`.
-pub fn describe_sale_terms(item: &Item, tax: Option<TaxCategory>) -> String {
+pub fn describe_sale_terms(item: &Item, records: &dyn Reference) -> String {
+    list_sale_terms(item, records.tax(&item.tax))
+}
+
+fn list_sale_terms(item: &Item, tax: Option<TaxCategory>) -> String {
     let tax = tax.map_or_else(
         || item.tax.0.clone(),
         |it| format!("{} {}", it.name, it.rate),
@@ -465,7 +469,7 @@ pub fn merge_effects<'a>(
     // Two ids may name the same tax.
     let changed = kinds.values().filter_map(|same| {
         let (own, chains) = same[0];
-        let [old, new] = [own, chains].map(|it| describe_sale_terms(it, tax_of(&own.id, &it.tax)));
+        let [old, new] = [own, chains].map(|it| list_sale_terms(it, tax_of(&own.id, &it.tax)));
         let is_changed = old != new;
 
         let note = admin::MergedTerms {
@@ -601,7 +605,7 @@ pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Opt
 
     let (old, new) = ended.next()?;
     let name = &new.description;
-    let [old, new] = [&old, new].map(|it| describe_sale_terms(it, state.tax(&it.tax)));
+    let [old, new] = [&old, new].map(|it| describe_sale_terms(it, state));
     let question = admin::EndsTerms {
         count: 1 + ended.count(),
         name,
@@ -614,7 +618,7 @@ pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Opt
 /// Asks about a store's file that changes what the chain's items sell for, as its catalog from before joining does.
 pub(crate) fn review_chain_items(change: &Change, state: &dyn AdminState) -> Option<Question> {
     let describe = |item: &Item| {
-        let terms = describe_sale_terms(item, state.tax(&item.tax));
+        let terms = describe_sale_terms(item, state);
         format!("{} ({terms})", item.exact_price())
     };
 

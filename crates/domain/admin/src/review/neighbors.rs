@@ -55,7 +55,7 @@ pub fn review_neighbors(new: &[&Item], state: &dyn AdminState) -> Option<Note> {
     });
 
     let (item, other) = unusual.next()?;
-    let [terms, usual] = [item, other].map(|it| describe_sale_terms(it, state.tax(&it.tax)));
+    let [terms, usual] = [item, other].map(|it| describe_sale_terms(it, state));
     let question = admin::UnlikeNeighbors {
         count: 1 + unusual.count(),
         name: &item.description,

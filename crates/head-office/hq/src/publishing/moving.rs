@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{Mention, Question};
-use catalog::{Record, RecordKey, RecordSection, Reference};
+use catalog::{Record, RecordKey, RecordSection};
 use itertools::Itertools;
 use ledger::StoreId;
 
@@ -40,8 +40,8 @@ fn describe(
     if let (Some(Record::Item(old)), Record::Item(new)) = (&old, &new)
         && (&old.tax, old.age_min, old.deposit) != (&new.tax, new.age_min, new.deposit)
     {
-        let old = admin::describe_sale_terms(old, before.tax(&old.tax));
-        let new = admin::describe_sale_terms(new, after.tax(&new.tax));
+        let old = admin::describe_sale_terms(old, before);
+        let new = admin::describe_sale_terms(new, after);
         return Some(format!("{change} ({old} → {new})"));
     }
     Some(change)

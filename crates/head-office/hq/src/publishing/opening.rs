@@ -47,7 +47,7 @@ fn own_terms(chains: &Item, published: &ScopeState<'_>, store: &ScopeState<'_>) 
         || (own.age_min.is_some() && chains.age_min.is_none())
         || (own.deposit.is_some() && chains.deposit.is_none());
 
-    differs.then(|| admin::describe_sale_terms(&own, store.tax(&own.tax)))
+    differs.then(|| admin::describe_sale_terms(&own, store))
 }
 
 fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {

@@ -73,7 +73,7 @@ fn describe(record: &Record, field: &str, store: &ScopeState<'_>) -> [String; 2]
             format!("[{}]", item.selling.attributes.to_text()),
         ],
         Record::Item(item) => {
-            let terms = admin::describe_sale_terms(item, store.tax(&item.tax));
+            let terms = admin::describe_sale_terms(item, store);
             [
                 item.description.clone(),
                 format!("{} ({terms})", item.exact_price()),

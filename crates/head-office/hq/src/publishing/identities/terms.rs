@@ -188,7 +188,7 @@ pub(super) fn review_variants_in_stores(
     let mut notes = Vec::new();
     for (store, keys) in deviating {
         let own = state.of_store(store)?;
-        let describe = |item: &Item| admin::describe_sale_terms(item, own.tax(&item.tax));
+        let describe = |item: &Item| admin::describe_sale_terms(item, &own);
 
         if keys.len() > LOOKUPS_MAX {
             own.load_catalog();
