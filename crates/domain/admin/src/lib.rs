@@ -34,7 +34,8 @@ pub use products::ProductFields;
 pub use review::neighbors::review_neighbors;
 pub use review::regrouping::{regrouped, review_regrouping};
 pub use review::{
-    describe_sale_terms, keep_unstated_terms, merge_effects, review_stock, terms_only_in_store,
+    describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects, review_stock,
+    terms_only_in_store,
 };
 pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;

@@ -411,16 +411,24 @@ fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
 pub fn keep_unstated_terms(own: &Item, chains: &mut Item, states_tax: bool) {
     chains.age_min = chains.age_min.or(own.age_min);
     chains.deposit = chains.deposit.or(own.deposit);
+    if chains.selling.linked.is_empty() {
+        chains.selling.linked.clone_from(&own.selling.linked);
+    }
     if !states_tax {
         chains.tax.clone_from(&own.tax);
     }
 }
 
-/// Points out the merges in which only the store's item has a minimum age or a deposit.
+/// Returns whether an item adds a deposit or a linked item to its price. Stores charge a deposit in either way.
+pub fn has_surcharge(item: &Item) -> bool {
+    item.deposit.is_some() || !item.selling.linked.is_empty()
+}
+
+/// Points out the merges in which only the store's item has a minimum age or a surcharge.
 pub fn terms_only_in_store(pairs: &[(Item, Item)]) -> Option<Note> {
     let mut lacking = pairs.iter().filter(|(own, chains)| {
         (own.age_min.is_some() && chains.age_min.is_none())
-            || (own.deposit.is_some() && chains.deposit.is_none())
+            || (has_surcharge(own) && !has_surcharge(chains))
     });
 
     let (own, _) = lacking.next()?;
@@ -431,30 +439,49 @@ pub fn terms_only_in_store(pairs: &[(Item, Item)]) -> Option<Note> {
     Some(question.note())
 }
 
-/// Lists an item's tax, minimum age and deposit in a form that needs no translation, such as `Liquor 10%, 21+, +0.10`.
+/// Lists an item's tax, minimum age, deposit and linked items in a form that needs no translation, such as
+/// `Liquor 10%, 21+, +0.10, +1.50 Crate`.
 pub fn describe_sale_terms(item: &Item, records: &dyn Reference) -> String {
-    list_sale_terms(item, records.tax(&item.tax))
+    list_sale_terms(item, records.tax(&item.tax), &|id| records.item(id))
 }
 
-fn list_sale_terms(item: &Item, tax: Option<TaxCategory>) -> String {
+fn list_sale_terms(
+    item: &Item,
+    tax: Option<TaxCategory>,
+    item_of: &dyn Fn(&ItemId) -> Option<Item>,
+) -> String {
     let tax = tax.map_or_else(
         || item.tax.0.clone(),
         |it| format!("{} {}", it.name, it.rate),
     );
     let age = item.age_min.map(|years| format!("{years}+"));
     let deposit = item.deposit.map(|amount| format!("+{amount}"));
+    let linked = item.selling.linked.iter().map(|id| match item_of(id) {
+        Some(added) => format!("+{} {}", added.exact_price(), added.description),
+        None => format!("+#{}", id.number()),
+    });
 
-    [tax].into_iter().chain(age).chain(deposit).join(", ")
+    [tax]
+        .into_iter()
+        .chain(age)
+        .chain(deposit)
+        .chain(linked)
+        .join(", ")
 }
 
 /// Names the changes besides the price that merging each pair's first item into its second makes. `scheduled` has the
-/// items with changes that have yet to start. `tax_of` looks up a tax in the store that has created an item.
+/// items with changes that have yet to start. `tax_of` looks up a tax in the store that has created an item, and `item_of` a
+/// linked item of either side.
 pub fn merge_effects<'a>(
     pairs: &'a [(Item, Item)],
     scheduled: &BTreeSet<ItemId>,
     tax_of: &dyn Fn(&ItemId, &TaxId) -> Option<TaxCategory>,
+    item_of: &dyn Fn(&ItemId) -> Option<Item>,
 ) -> Vec<Note> {
-    let terms = |it: &'a Item| (&it.tax, it.age_min, it.deposit.map(money::Money::minor));
+    let terms = |it: &'a Item| {
+        let deposit = it.deposit.map(money::Money::minor);
+        (&it.tax, it.age_min, deposit, &it.selling.linked)
+    };
     let store_of = |own: &'a Item| own.id.0.strip_prefix(own.id.number());
 
     let mut kinds = BTreeMap::<_, Vec<_>>::new();
@@ -469,7 +496,8 @@ pub fn merge_effects<'a>(
     // Two ids may name the same tax.
     let changed = kinds.values().filter_map(|same| {
         let (own, chains) = same[0];
-        let [old, new] = [own, chains].map(|it| list_sale_terms(it, tax_of(&own.id, &it.tax)));
+        let [old, new] =
+            [own, chains].map(|it| list_sale_terms(it, tax_of(&own.id, &it.tax), item_of));
         let is_changed = old != new;
 
         let note = admin::MergedTerms {
@@ -598,6 +626,7 @@ pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Opt
         .filter(|(old, new)| {
             (old.age_min.is_some() && new.age_min.is_none())
                 || (old.deposit.is_some() && new.deposit.is_none())
+                || (has_surcharge(old) && !has_surcharge(new))
                 || (old.tax != new.tax
                     && general.as_ref() == Some(&new.tax.0)
                     && rate(old) != rate(new))

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use catalog::{DepartmentId, Item};
 use i18n::{Note, admin};
 
-use super::describe_sale_terms;
+use super::{describe_sale_terms, has_surcharge};
 use crate::AdminState;
 
 /// The number of items that stand for a category.
@@ -43,13 +43,13 @@ pub fn review_neighbors(new: &[&Item], state: &dyn AdminState) -> Option<Note> {
         // An item that differs from a default was meant to.
         let defaults = settings.defaults_of(&category);
         let lacks_age = item.age_min.or(defaults.age_min).is_none();
-        let lacks_deposit = item.deposit.is_none();
+        let lacks_deposit = !has_surcharge(item);
         let lacks_tax = defaults.tax.is_none() && general.as_ref() == Some(&item.tax.0);
 
         let other = [
             lacks_age.then(|| usual(&|it| it.age_min.is_some())),
             lacks_tax.then(|| usual(&|it| rate(it) != rate(item))),
-            lacks_deposit.then(|| usual(&|it| it.deposit.is_some())),
+            lacks_deposit.then(|| usual(&has_surcharge)),
         ];
         Some((item, other.into_iter().flatten().flatten().next()?))
     });

@@ -15,8 +15,14 @@ use super::slots::Writer;
 use crate::{Counterpart, Result, StoreView};
 
 /// The fields that a new variant takes from the others.
-const TERMS: [&str; 5] =
-    ItemValue::fields(["tax", "age_min", "deposit", "ebt_eligible", "attributes"]);
+const TERMS: [&str; 6] = ItemValue::fields([
+    "tax",
+    "age_min",
+    "deposit",
+    "linked",
+    "ebt_eligible",
+    "attributes",
+]);
 
 impl StoreView<'_> {
     /// Fills in the terms of new items, each of which comes with a test for the fields that head office has stated. A

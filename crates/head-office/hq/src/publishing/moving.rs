@@ -38,7 +38,8 @@ fn describe(
 
     // That sentence names only the price if the price changes.
     if let (Some(Record::Item(old)), Record::Item(new)) = (&old, &new)
-        && (&old.tax, old.age_min, old.deposit) != (&new.tax, new.age_min, new.deposit)
+        && (&old.tax, old.age_min, old.deposit, &old.selling.linked)
+            != (&new.tax, new.age_min, new.deposit, &new.selling.linked)
     {
         let old = admin::describe_sale_terms(old, before);
         let new = admin::describe_sale_terms(new, after);

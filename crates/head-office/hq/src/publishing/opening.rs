@@ -45,7 +45,7 @@ fn own_terms(chains: &Item, published: &ScopeState<'_>, store: &ScopeState<'_>) 
     let has_own_tax = chains.tax.0 == TaxId::STANDARD && rate_of(&own.tax) != rate_of(&chains.tax);
     let differs = has_own_tax
         || (own.age_min.is_some() && chains.age_min.is_none())
-        || (own.deposit.is_some() && chains.deposit.is_none());
+        || (admin::has_surcharge(&own) && !admin::has_surcharge(chains));
 
     differs.then(|| admin::describe_sale_terms(&own, store))
 }

@@ -15,11 +15,12 @@ use super::state::ScopeState;
 use crate::Result;
 
 /// The fields of an item that decide what a customer pays, and who may buy it.
-const TERMS: [&str; 6] = ItemValue::fields([
+const TERMS: [&str; 7] = ItemValue::fields([
     Record::PRICE,
     "tax",
     "age_min",
     "deposit",
+    "linked",
     "ebt_eligible",
     "attributes",
 ]);

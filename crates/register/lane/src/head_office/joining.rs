@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    CategoryDefaults, Item, PromotionRecord, PromotionSection, Record, Reference, Settings,
-    TaxCategory, TaxId,
+    CategoryDefaults, Item, ItemId, PromotionRecord, PromotionSection, Record, RecordKey,
+    RecordSection, Reference, Settings, TaxCategory, TaxId,
 };
 use i18n::{Note, enroll};
 use itertools::Itertools;
@@ -105,6 +105,23 @@ fn replaced_defaults(own: &Settings, chains: &Settings) -> Vec<(String, String)>
     replaced
 }
 
+/// Returns the items among `records` that others link to.
+fn linked_items(records: &BTreeMap<RecordKey, Record>) -> BTreeMap<ItemId, Item> {
+    let links = records.values().flat_map(|record| match record {
+        Record::Item(item) => item.selling.linked.as_slice(),
+        _ => &[],
+    });
+
+    let found =
+        links.filter_map(
+            |id| match records.get(&(RecordSection::Items, id.0.clone()))? {
+                Record::Item(item) => Some((id.clone(), item.clone())),
+                _ => None,
+            },
+        );
+    found.collect()
+}
+
 impl JoinReview {
     /// Reviews joining a chain that has published nothing yet.
     pub fn of_empty_chain(store: &StoreView<'_>) -> Result<JoinReview, TableError> {
@@ -126,7 +143,9 @@ impl JoinReview {
 
         let mut review = JoinReview::of_empty_chain(store)?;
         let mut named_taxes = BTreeMap::new();
-        for (key, new) in BTreeMap::from_iter(records.map(|it| (it.key(), it))) {
+        let records = BTreeMap::from_iter(records.map(|it| (it.key(), it)));
+        let linked = linked_items(&records);
+        for (key, new) in records {
             if let Record::Item(item) = &new
                 && !item.archived
                 && !named_taxes.contains_key(&item.tax)
@@ -185,9 +204,14 @@ impl JoinReview {
                 .or_else(|| kept_tax(id))
                 .or_else(|| published_tax(id))
         };
+        let item_of = |id: &ItemId| store.item(id).or_else(|| linked.get(id).cloned());
         let scheduled = store.scheduled_items()?;
-        review.merge_effects =
-            admin::merge_effects(&review.duplicates, &scheduled, &|_, id| tax_of(id));
+        review.merge_effects = admin::merge_effects(
+            &review.duplicates,
+            &scheduled,
+            &|_, id| tax_of(id),
+            &item_of,
+        );
 
         for (tax, name) in &named_taxes {
             if !tax.is_untaxed() && tax_of(tax).is_none() {
@@ -317,13 +341,16 @@ impl JoinReview {
                 count: self.duplicates.len(),
                 prices: count_if(|own, chains| own.exact_price() != chains.exact_price()),
                 terms: count_if(|own, chains| {
-                    (&own.department, &own.tax, own.age_min, own.deposit)
-                        != (
-                            &chains.department,
-                            &chains.tax,
-                            chains.age_min,
-                            chains.deposit,
+                    let [own, chains] = [own, chains].map(|it| {
+                        (
+                            &it.department,
+                            &it.tax,
+                            it.age_min,
+                            it.deposit,
+                            &it.selling.linked,
                         )
+                    });
+                    own != chains
                 }),
             };
             notes.push(summary.note());

@@ -3162,3 +3162,39 @@ async fn head_office_hears_of_a_new_variant_that_is_unlike_the_others_in_a_store
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_merge_shows_a_deposit_however_each_side_charges_it() {
+    let file = |id: u8, cells: &str| {
+        format!(
+            "{HEADER},deposit,linked\n{id}0,Thing {id}0 crate,0.25,,,\n{id},Thing 0,1.00,{},{cells}",
+            BARCODES[0]
+        )
+    };
+    let cases = [
+        ("0.25,", ",90", "+0.25, +0.25 Thing 90 crate."),
+        (",70", "0.25,", "+0.25, +0.25 Thing 70 crate."),
+        (
+            ",70",
+            ",90",
+            "Thing 70 crate to Sales tax 5%, +0.25 Thing 90 crate.",
+        ),
+        (",", ",90", "to Sales tax 5%, +0.25 Thing 90 crate."),
+    ];
+
+    for ((own, chains, shown), is_joining) in itertools::iproduct!(cases, [true, false]) {
+        with_chain(1, async |run| {
+            run.shops[0].import(&file(7, own), run.now_ms);
+            if !is_joining {
+                run.start_with("1,Thing 1,1.00,").await;
+            }
+
+            run.publish(file(9, chains)).await;
+            if is_joining {
+                run.questions = run.review_of_joining().await;
+            }
+            assert!(run.questions.contains(shown), "{shown}: {}", run.questions);
+        })
+        .await;
+    }
+}

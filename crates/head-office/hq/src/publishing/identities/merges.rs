@@ -82,6 +82,23 @@ pub(super) fn review_merges(
         home.and_then(|it| state.tax_in(it.store, id)).or(written)
     };
 
+    let links = merged
+        .iter()
+        .flat_map(|(own, chains)| own.selling.linked.iter().chain(&chains.selling.linked));
+    let mut linked =
+        state.in_stores(links.clone().map(|id| (RecordSection::Items, id.0.clone())))?;
+    let links = BTreeSet::from_iter(links.map(|id| id.0.clone()));
+    let written = change.records.iter().map(|it| (it.key(), it));
+    linked.extend(
+        written
+            .filter(|(key, _)| links.contains(&key.1))
+            .map(|(key, it)| (key, it.clone())),
+    );
+    let item_of = |id: &ItemId| match linked.get(&(RecordSection::Items, id.0.clone())) {
+        Some(Record::Item(item)) => Some(item.clone()),
+        _ => state.item(id),
+    };
+
     let lacking = admin::terms_only_in_store(&merged);
     for (own, chains) in &mut merged {
         let states_tax = taxed.contains(&(RecordSection::Items, chains.id.0.clone()));
@@ -137,7 +154,7 @@ pub(super) fn review_merges(
         .chain(doubled)
         .chain(lacking)
         .chain(distinct(regrouping))
-        .chain(admin::merge_effects(&merged, &scheduled, &tax_of))
+        .chain(admin::merge_effects(&merged, &scheduled, &tax_of, &item_of))
         .collect())
 }
 

@@ -16,7 +16,7 @@ use crate::publishing::opening::COMPARED_STORES_MAX;
 use crate::publishing::state::{LOOKUPS_MAX, ScopeState};
 
 /// The fields besides the price that decide what a customer pays, and who may buy.
-const TERMS: [&str; 4] = ItemValue::fields(["tax", "age_min", "deposit", "kit"]);
+const TERMS: [&str; 5] = ItemValue::fields(["tax", "age_min", "deposit", "linked", "kit"]);
 
 /// Asks about writes that are enough to create a store's item in other stores, but leave out some of its terms.
 pub(super) fn review_partial_adoptions(
