@@ -3198,3 +3198,41 @@ async fn a_merge_shows_a_deposit_however_each_side_charges_it() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_hears_of_each_barcode_that_keeps_selling_a_stores_item() {
+    const BARCODE: &str = "4012345678901";
+
+    let file = |id: u8, price: &str, cells: &str| {
+        format!(
+            "{HEADER},kit,unit,fee\n{id}0,Thing {id}0 can,1.00,,,,\n{id},Thing 0,{price},{},{cells}",
+            BARCODE
+        )
+    };
+
+    for (own, chains) in [
+        (",,", ",,"),
+        ("70 x 6,,", ",,"),
+        (",,", "90 x 6,,"),
+        ("70 x 6,,", "90 x 6,,"),
+        (",lb,", ",,"),
+        (",,yes", ",,"),
+    ] {
+        with_chain(1, async |run| {
+            run.shops[0].import(&file(7, "5.00", own), run.now_ms);
+            run.start_with("1,Thing 1,1.00,").await;
+
+            run.publish(file(9, "6.00", chains)).await;
+            run.sync_all().await;
+
+            assert_eq!(
+                run.questions
+                    .contains("still sells 4012345678901 as Thing 0"),
+                run.price_in(0, BARCODE) != Some(600),
+                "{own} {chains}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}

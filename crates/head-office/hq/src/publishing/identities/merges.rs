@@ -36,6 +36,7 @@ pub(super) fn review_merges(
 
     let mut merged = Vec::new();
     let mut doubled = Vec::new();
+    let mut kept_apart = Vec::new();
     for item in items {
         for key in candidates(item) {
             let Some(Record::Item(own)) = in_stores.get(&key) else {
@@ -48,11 +49,14 @@ pub(super) fn review_merges(
                 if !current.archived && current.is_same_goods(item) {
                     doubled.push(current);
                 }
-            } else if own.replacement().is_none()
-                && own.is_same_goods(item)
-                && state.is_left_to_stores(&own.id)
-            {
-                merged.push((own.clone(), (*item).clone()));
+            } else if own.replacement().is_none() && state.is_left_to_stores(&own.id) {
+                let mut shared = own.codes.iter().filter(|it| item.codes.contains(it));
+
+                if own.is_same_goods(item) {
+                    merged.push((own.clone(), (*item).clone()));
+                } else if let Some(code) = shared.find(|it| it.is_universal() && !own.archived) {
+                    kept_apart.push((code, own, item));
+                }
             }
         }
     }
@@ -114,6 +118,16 @@ pub(super) fn review_merges(
     }
 
     let name = |it: &Item| format!("{} ({})", it.description, it.exact_price());
+    let kept_apart = kept_apart.first().map(|(code, own, chains)| {
+        i18n::admin::BarcodeKeptApart {
+            count: kept_apart.len(),
+            code: code.to_printed(),
+            ours: name(own),
+            theirs: name(chains),
+        }
+        .note()
+    });
+
     let largest = merged
         .iter()
         .max_by_key(|(own, chains)| own.price.minor().abs_diff(chains.price.minor()));
@@ -152,6 +166,7 @@ pub(super) fn review_merges(
     Ok(summary
         .into_iter()
         .chain(doubled)
+        .chain(kept_apart)
         .chain(lacking)
         .chain(distinct(regrouping))
         .chain(admin::merge_effects(&merged, &scheduled, &tax_of, &item_of))
