@@ -3236,3 +3236,40 @@ async fn head_office_hears_of_each_barcode_that_keeps_selling_a_stores_item() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_first_variant_takes_a_stores_own_terms_without_a_question() {
+    with_chain(1, async |run| {
+        run.start_with("7,Thing 0,2.00,").await;
+        run.publish(format!("{HEADER},department\n9,Thing 9 ale,6.00,,Beer"))
+            .await;
+        run.sync_all().await;
+        run.shops[1].import("item_id,age_min,deposit\n9,21,0.10", run.now_ms);
+        run.sync_all().await;
+
+        run.submit_form(AdminCommand::SaveProduct(Box::new(admin::ProductFields {
+            item: Some("9".into()),
+            shared: admin::ItemFields::default(),
+            options: vec![("Size".to_owned(), vec!["S".to_owned(), "L".to_owned()])],
+        })))
+        .await;
+        assert!(
+            !run.questions.contains("would sell with"),
+            "{}",
+            run.questions
+        );
+        run.sync_all().await;
+
+        let variants = Vec::from_iter(
+            run.shops[1]
+                .items()
+                .into_iter()
+                .filter(|it| it.product().is_some()),
+        );
+        assert_eq!(
+            Vec::from_iter(variants.iter().map(|it| it.age_min)),
+            [Some(21); 2]
+        );
+    })
+    .await;
+}

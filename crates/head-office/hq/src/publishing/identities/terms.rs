@@ -118,6 +118,11 @@ pub(super) fn review_uneven_defaults(
     }))
 }
 
+/// Returns the id of an item's product. An item without variants gives its id to the product that it becomes.
+fn product_of(item: &Item) -> &str {
+    item.product().map_or(&item.id.0, |it| &it.0)
+}
+
 /// Asks about new items that lack a term which is usual in their category in one of the oldest stores.
 pub(super) fn review_neighbors_in_stores(
     change: &Change,
@@ -132,8 +137,8 @@ pub(super) fn review_neighbors_in_stores(
     // A new variant takes its terms from the others in each store.
     if new.iter().any(|it| it.product().is_some()) {
         let mut products = BTreeSet::new();
-        state.each_item(&mut |item| products.extend(item.product().cloned()));
-        new.retain(|it| it.product().is_none_or(|id| !products.contains(id)));
+        state.each_item(&mut |item| _ = products.insert(product_of(item).to_owned()));
+        new.retain(|it| it.product().is_none_or(|id| !products.contains(&id.0)));
     }
 
     // The rules ask about what the whole scope has.
@@ -174,11 +179,9 @@ pub(super) fn review_variants_in_stores(
         return Ok(Vec::new());
     }
 
-    // An item without variants gives its id to the product that it becomes.
     let mut variants = BTreeMap::new();
     state.each_item(&mut |item| {
-        let product = item.product().map_or(&item.id.0, |it| &it.0);
-        if let Some(added) = new.get(product).filter(|_| !item.archived) {
+        if let Some(added) = new.get(product_of(item)).filter(|_| !item.archived) {
             let key = (RecordSection::Items, item.id.0.clone());
             variants.insert(key, (item.clone(), added));
         }
