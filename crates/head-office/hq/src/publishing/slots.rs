@@ -1,7 +1,7 @@
 //! The writes that stand in each scope, and the record that they put in effect at a store.
 //!
-//! Invariant: a write stays in `published_write` for good. It is only marked when a later one covers it or when
-//! it is withdrawn, so a withdrawal never reads other publications.
+//! Invariant: a write stays in `published_write` for good. It is marked when a later one covers it or when it is
+//! withdrawn, and loses the fields that are withdrawn with its item, so a withdrawal never reads other publications.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -117,16 +117,57 @@ fn mark_withdrawn(tx: &Tx<'_>, void: &[ScopedWrite], withdrawal: u64) -> Result<
     )
 }
 
-/// Returns whether an edit still matters to the store that created its item, which goes on selling it without the chain.
-fn protects_a_stores_item(edit: &ScopedWrite) -> bool {
+/// Returns whether a field of an edit still matters to the store that created its item, which goes on selling it without
+/// the chain.
+fn protects_a_stores_item(edit: &ScopedWrite, field: &str) -> bool {
+    const RESTRICTIONS: [&str; 4] = ItemValue::fields(["age_min", "deposit", "linked", "archived"]);
+
     let item = ItemId::from(edit.key.1.as_str());
     let is_for_its_store =
         matches!(edit.scope, PublishScope::Store(store) if store.tag().owns(&item));
-    let restricts_sale = ["age_min", "deposit", "archived"]
-        .iter()
-        .any(|it| edit.record.states(it));
 
-    is_for_its_store || (item.is_from_a_store() && restricts_sale && !edit.creates())
+    is_for_its_store || (item.is_from_a_store() && RESTRICTIONS.contains(&field) && !edit.creates())
+}
+
+/// Ends the fields of an edit that do not protect a store's item, and returns them.
+fn trim_to_protections(tx: &Tx<'_>, edit: &ScopedWrite) -> Result<ScopedWrite> {
+    let part = |is_kept: bool| ScopedWrite {
+        record: edit
+            .record
+            .restricted(&|field| protects_a_stores_item(edit, field) == is_kept),
+        ..edit.clone()
+    };
+
+    let (section, id) = &edit.key;
+    let rows = tx.fetch::<(u64, Cbor<ScopedWrite>)>(
+        "SELECT place, body FROM published_write WHERE section = $1 AND id = $2 AND scope = $3 AND number = $4",
+        params![section, id, edit.scope, edit.write.origin],
+    )?;
+
+    // One publication may write to an item for several start times.
+    let rows = rows.iter().filter(|(_, Cbor(it))| it.write == edit.write);
+    tx.run_each(
+        "UPDATE published_write SET body = $6
+         WHERE section = $1 AND id = $2 AND scope = $3 AND number = $4 AND place = $5",
+        rows.map(|(place, _)| {
+            params![
+                section,
+                id,
+                edit.scope,
+                edit.write.origin,
+                place,
+                Cbor(&part(true))
+            ]
+        }),
+    )?;
+
+    // The earlier writes that it has covered may have those fields too.
+    tx.run(
+        "UPDATE published_write SET replaced_by = 0
+         WHERE section = $1 AND id = $2 AND scope = $3 AND replaced_by = $4",
+        params![section, id, edit.scope, edit.write.origin],
+    )?;
+    Ok(part(false))
 }
 
 /// Returns the later publications that keep an item on sale which `void` has created, or repeat a value that it has set.
@@ -234,16 +275,27 @@ fn withdraw_later_edits(
                 it.write.origin > *origin
                     && (first.scope == PublishScope::Chain || first.scope == it.scope)
                     && !is_created_without(first, &it.scope)
-                    && !protects_a_stores_item(it)
             })
         });
 
-        let later = Vec::from_iter(later.cloned());
-        if later.is_empty() {
+        let known = ended.len();
+        let mut whole = Vec::new();
+        for edit in later {
+            let fields = edit.record.fields();
+            let kept = fields.iter().filter(|it| protects_a_stores_item(edit, it));
+
+            match kept.count() {
+                0 => whole.push(edit.clone()),
+                count if count < fields.len() => ended.push(trim_to_protections(tx, edit)?),
+                _ => {}
+            }
+        }
+
+        mark_withdrawn(tx, &whole, withdrawal)?;
+        ended.extend(whole);
+        if ended.len() == known {
             return Ok(ended);
         }
-        mark_withdrawn(tx, &later, withdrawal)?;
-        ended.extend(later);
     }
 }
 

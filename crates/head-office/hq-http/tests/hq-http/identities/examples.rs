@@ -1234,12 +1234,17 @@ async fn a_store_keeps_an_age_check_when_the_adoption_of_its_item_is_withdrawn()
         run.adopt(0, item).await;
         run.sync_all().await;
         run.publish("item_id,age_min\n7,21".to_owned()).await;
+        run.publish("item_id,price\n7,1.10".to_owned()).await;
+        run.publish("item_id,price,deposit\n7,1.20,0.10".to_owned())
+            .await;
         run.sync_all().await;
 
         run.withdraw(run.creations[0]).await;
         run.sync_all().await;
 
-        assert_eq!(run.shops[0].scan("7").unwrap().age_min, Some(21));
+        let own = run.shops[0].scan("7").unwrap();
+        assert_eq!((own.age_min, own.deposit.is_some()), (Some(21), true));
+        assert_eq!(run.price_in(0, "7"), Some(100));
         assert_eq!(run.price_in(1, "7"), None);
     })
     .await;
