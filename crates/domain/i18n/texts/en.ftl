@@ -1204,6 +1204,7 @@ admin-replaces-own-rules = This replaces the whole list of the setting “{ $set
 admin-moves-region = The store gets the values of its new region in place of the old one’s. Changes: { $count }. For example: { $changes }.
 admin-fixes-prices = Prices that do not change now, but become those of this store or region: { $count }, such as that of { $name }. Later prices for the whole chain will not replace them. To avoid that, leave those rows out.
 admin-new-store-lacks-terms = Items that other stores sell on terms of their own ({ $terms }): { $count }, such as { $names }. Head office has not published those terms, so a store that does not have them itself will charge its standard tax, and will not check the age or charge the deposit. Set them for all stores or in the new store before it opens.
+admin-new-store-lacks-taxes = Items with a tax that head office has not published ({ $taxes }): { $count }, such as { $name }. A store cannot sell them until it has that tax. Publish its rate to the new store, or add it there.
 admin-withdraws-items = Items that go off sale: { $count }, such as { $name }. Stores keep their stock, but cannot sell it, or any kit that contains it. A store that had an item before the chain did goes on selling it on its own terms.
 admin-withdraws-staff = Employees who are removed: { $count }, such as { $name }. A store that has added one of them itself keeps them.
 admin-withdraws-age = Items whose minimum age is lowered or removed: { $count }, such as { $name }.

@@ -50,6 +50,20 @@ fn own_terms(chains: &Item, published: &ScopeState<'_>, store: &ScopeState<'_>) 
     differs.then(|| admin::describe_sale_terms(&own, store))
 }
 
+/// Points out the taxes that the chain's items have, and that only the older stores know.
+fn review_missing_taxes(items: &[Item], published: &ScopeState<'_>) -> Option<i18n::Note> {
+    let is_missing = |it: &&Item| !it.tax.is_untaxed() && published.tax(&it.tax).is_none();
+    let untaxable = Vec::from_iter(items.iter().filter(is_missing));
+    let taxes = untaxable.iter().map(|it| &it.tax).unique();
+
+    let warning = i18n::admin::NewStoreLacksTaxes {
+        count: untaxable.len(),
+        name: &untaxable.first()?.description,
+        taxes: taxes.take(NAMES_MAX).join(", "),
+    };
+    Some(warning.note())
+}
+
 fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     let published = ScopeState::of_new_store(tx, region, now_ms)?;
     let mut items = Vec::new();
@@ -61,6 +75,8 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     if items.is_empty() {
         return Ok(Vec::new());
     }
+
+    let untaxable = review_missing_taxes(&items, &published);
 
     // The law is most likely to be the same in the store's own region.
     let mut stores = ScopeStore::in_scope(tx, &PublishScope::Chain)?;
@@ -101,7 +117,7 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
         let count = notes.split_off(KINDS_MAX).len();
         notes.push(i18n::admin::MoreQuestions { count }.note());
     }
-    Ok(notes.into_iter().map(Question).collect())
+    Ok(untaxable.into_iter().chain(notes).map(Question).collect())
 }
 
 impl HeadOffice {

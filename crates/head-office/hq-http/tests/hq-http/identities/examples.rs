@@ -2689,6 +2689,12 @@ async fn head_office_hears_of_each_term_that_a_new_store_would_lack() {
                 assert!(warnings.contains("1, such as Thing 0"), "{warnings}");
 
                 run.publish(format!("item_id,{column}\n9,{cell}")).await;
+                if column == "tax" {
+                    let warnings = run.review_of_new_store().await;
+                    assert!(warnings.contains("has not published (t2): 1"), "{warnings}");
+                    run.publish("tax_id,name,rate\nt2,Liquor,12".to_owned())
+                        .await;
+                }
                 assert_eq!(run.review_of_new_store().await, "");
             })
             .await;
