@@ -459,6 +459,11 @@ impl<'a> ScopeState<'a> {
         Ok(others.filter_map(|it| it.record.apply(None)).collect())
     }
 
+    /// Returns the writes to these records that stand in any scope.
+    pub fn published_anywhere(&self, keys: &[RecordKey]) -> Result<slots::Standing> {
+        slots::standing(self.tx, keys)
+    }
+
     /// Returns the records of one of the scope's stores, including its own.
     pub fn of_store(&self, store: StoreId) -> Result<ScopeState<'a>> {
         ScopeState::load(self.tx, &PublishScope::Store(store), self.now_ms)

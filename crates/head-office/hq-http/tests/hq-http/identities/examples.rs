@@ -3284,3 +3284,40 @@ async fn a_first_variant_takes_a_stores_own_terms_without_a_question() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn head_office_hears_of_a_shipped_copy_that_misses_a_merge() {
+    for is_code_taken in [true, false] {
+        with_chain(1, async |run| {
+            let header = "item_id,description,price,plu,unit";
+            run.shops[0].import(
+                &format!("{header}\n7,Thing 7 avocado,1.50,4046,"),
+                run.now_ms,
+            );
+            if is_code_taken {
+                run.shops[1].import(
+                    &format!("{header}\n8,Thing 8 avocados,3.00,4046,lb"),
+                    run.now_ms,
+                );
+            }
+            run.start_with("1,Thing 1,1.00,").await;
+
+            let avocado = run.shops[0].scan("7").unwrap();
+            run.transfer(0, 1, avocado).await;
+            run.sync_all().await;
+            run.publish(format!("{header}\n9,Thing 7 avocado,1.80,4046,"))
+                .await;
+            run.sync_all().await;
+
+            let items = run.shops[1].items();
+            let on_sale = items.iter().filter(|it| thing_of(it) == 7 && !it.archived);
+            assert_eq!(
+                run.questions.contains("will therefore have twice"),
+                on_sale.count() > 1,
+                "{is_code_taken}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}

@@ -8,8 +8,8 @@ use i18n::Note;
 use itertools::Itertools;
 
 use super::{distinct, identifies};
-use crate::Result;
 use crate::publishing::state::ScopeState;
+use crate::{PublishScope, Result};
 
 /// Asks about the stores' own items that would be merged into these, by their barcodes or by number and name.
 pub(super) fn review_merges(
@@ -167,10 +167,40 @@ pub(super) fn review_merges(
         .into_iter()
         .chain(doubled)
         .chain(kept_apart)
+        .chain(review_shipped_copies(&merged, state)?)
         .chain(lacking)
         .chain(distinct(regrouping))
         .chain(admin::merge_effects(&merged, &scheduled, &tax_of, &item_of))
         .collect())
+}
+
+/// Points out the stores that will not merge their copy of an item, because it was shipped to them without its code.
+fn review_shipped_copies(merged: &[(Item, Item)], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let keys = merged
+        .iter()
+        .map(|(own, _)| (RecordSection::Items, own.id.0.clone()));
+    let mut published = state.published_anywhere(&keys.collect_vec())?;
+
+    let mut copies = Vec::new();
+    for (own, chains) in merged {
+        let key = (RecordSection::Items, own.id.0.clone());
+        for write in published.remove(&key).into_iter().flatten() {
+            if let Some(Record::Item(copy)) = write.record.apply(None)
+                && copy.replacement().is_none()
+                && !copy.is_same_goods(chains)
+                && let Some(store) = state.stores.iter().find(|it| {
+                    write.scope == PublishScope::Store(it.store) && !it.store.tag().owns(&own.id)
+                })
+            {
+                copies.push((&store.name, &own.description));
+            }
+        }
+    }
+
+    Ok(copies.first().map(|(store, name)| {
+        let count = copies.len();
+        i18n::admin::KeepsShippedCopy { count, store, name }.note()
+    }))
 }
 
 /// Points out that taking a barcode off an item does not separate the stores' items that it has merged.
