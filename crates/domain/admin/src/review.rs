@@ -644,6 +644,23 @@ pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Opt
     Some(Question(question.note()))
 }
 
+/// Asks about a file that takes a code off an item, as a row does that means other goods with the same number.
+pub(crate) fn review_lost_codes(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    let edited = edited_items(change, state);
+    let mut lost = edited.iter().filter_map(|(old, new)| {
+        let code = old.codes.iter().find(|it| !new.codes.contains(it))?;
+        (!new.archived).then_some((old, code))
+    });
+
+    let (item, code) = lost.next()?;
+    let question = admin::LosesCode {
+        count: 1 + lost.count(),
+        name: &item.description,
+        code: code.to_printed(),
+    };
+    Some(Question(question.note()))
+}
+
 /// Asks about a store's file that changes what the chain's items sell for, as its catalog from before joining does.
 pub(crate) fn review_chain_items(change: &Change, state: &dyn AdminState) -> Option<Question> {
     let describe = |item: &Item| {

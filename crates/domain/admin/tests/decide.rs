@@ -159,6 +159,9 @@ save-item = { item = "tea", fields.price = "2.10" } | Catalog | asked Tea costs 
 save-item = { item = "tea", fields = { price = "2.10", cost = "1.50" } } | Costs Catalog | saved
 save-item = { item = "tea", fields.cost = "0.02" } | Costs Catalog | asked
 file = "item_id,price\ntea,2.99" | Catalog | asked Items from head office that get another price
+file = "item_id,description,price,plu\ntea,Tea,2.79,4012" # head office | Catalog | 4011 will no longer sell Tea
+file = "item_id,description,price,plu\ntea,Tea,2.79," | Catalog | 4011 will no longer sell Tea
+file = "item_id,description,price,plu\ntea,Tea,2.79,4011" | Catalog | saved
 file = "item_id,price\ntea,2.79" | Catalog | saved
 file = "item_id,price\ntea,2.99" # head office | Catalog | saved
 file = "item_id,price\ntea,2.10" # head office | Catalog | asked Tea costs you 2.40

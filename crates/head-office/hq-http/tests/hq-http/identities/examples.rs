@@ -3321,3 +3321,27 @@ async fn head_office_hears_of_a_shipped_copy_that_misses_a_merge() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_row_for_one_store_asks_before_it_replaces_the_barcode_of_a_namesake() {
+    with_chain(1, async |run| {
+        let own = format!("{HEADER}\n3,Thing 3,5.00,{}", BARCODES[0]);
+        run.shops[0].import(&own, run.now_ms);
+        run.shops[0].enroll(&run.hq, run.now_ms).await;
+        run.shops[0].sync(&run.hq, run.now_ms).await;
+
+        for barcode in [BARCODES[1], ""] {
+            let file = format!("{HEADER}\n3,Thing 3,5.50,{barcode}");
+            let mut request = PublishRequest::of_files("Ada", rows(&file));
+            request.dry_run = true;
+
+            let outcome = run.hq.publish(request, run.now_ms).await.unwrap();
+            let questions = outcome.preview.questions.join(" ");
+            assert!(
+                questions.contains("will no longer sell Thing 3"),
+                "{questions}"
+            );
+        }
+    })
+    .await;
+}
