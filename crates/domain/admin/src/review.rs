@@ -591,6 +591,23 @@ pub(crate) fn review_renamed_staff(
     })
 }
 
+/// Asks about a file that sets several people's PINs again, as an old staff list does.
+pub(crate) fn review_reset_pins(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    let mut reset = change.records.iter().filter_map(|record| {
+        let Record::Employee(new) = record else {
+            return None;
+        };
+        let old = state.employee(&new.id)?;
+
+        let is_replaced = old.pin_hash != crate::NO_PIN && old.pin_hash != new.pin_hash;
+        (is_replaced && !new.left).then_some(&new.name)
+    });
+
+    let name = reset.next()?;
+    let count = 1 + reset.count();
+    (count > 1).then(|| Question(admin::ResetsPins { count, name }.note()))
+}
+
 /// Asks about a form that turns an item into other goods, which would take over its stock and its history.
 pub(crate) fn review_reused_item(change: &Change, state: &dyn AdminState) -> Option<Question> {
     change.records.iter().find_map(|record| {

@@ -1246,6 +1246,7 @@ admin-charged-in = These stores would charge it: { $stores }.
 admin-spreads-untaxed = Items that have no tax in their store, and would have none in any other: { $count }, such as { $name }. Where a tax is due on them, give them one in that store.
 admin-tax-namesake = Another tax is also called { $name }, and its items stay at { $rate }. To change them too, edit that tax as well.
 admin-ends-terms = Items that lose their minimum age, their deposit or their special tax: { $count }. For example, { $name } goes from { $old } to { $new }. To keep the old terms, correct the cell or leave the column unused.
+admin-resets-pins = People who already have a PIN, and get the one in this file: { $count }, such as { $name }. A PIN that they have chosen since stops working. To keep their PINs, leave that column unused.
 admin-loses-code = Existing items that lose a code: { $count }. For example, { $code } will no longer sell { $name }. To keep it, add it to the row. If the row means other goods, give it another number.
 admin-unlike-neighbors = New items without the minimum age, deposit or tax that the others in their category have: { $count }. For example, { $name } would sell with { $terms }, but { $other } sells with { $usual }.
 admin-unlike-variants = In { $store }, { $name } would sell with { $terms }, but { $other } sells there with { $usual }. To make them alike, change the new variant for that store afterward.

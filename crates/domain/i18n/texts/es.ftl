@@ -1215,6 +1215,7 @@ admin-charged-in = Estas tiendas lo cobrarían: { $stores }.
 admin-spreads-untaxed = Artículos sin impuesto en su tienda, que tampoco lo tendrían en ninguna otra: { $count }, como { $name }. Donde deban tributar, asígneles uno en esa tienda.
 admin-tax-namesake = Otro impuesto también se llama { $name }, y sus artículos siguen al { $rate }. Para cambiarlos también, edite además ese impuesto.
 admin-ends-terms = Artículos que pierden su edad mínima, su depósito o su impuesto especial: { $count }. Por ejemplo, { $name } pasa de { $old } a { $new }. Para conservar las condiciones anteriores, corrija la celda o deje la columna sin usar.
+admin-resets-pins = Personas que ya tienen un PIN y reciben el de este archivo: { $count }, como { $name }. El PIN que hayan elegido después dejará de funcionar. Para conservar sus PIN, deje esa columna sin usar.
 admin-loses-code = Artículos existentes que pierden un código: { $count }. Por ejemplo, { $code } dejará de vender { $name }. Para conservarlo, añádalo a la fila. Si la fila se refiere a otro producto, dele otro número.
 admin-unlike-neighbors = Artículos nuevos sin la edad mínima, el depósito o el impuesto que tienen los demás de su categoría: { $count }. Por ejemplo, { $name } se vendería con { $terms }, pero { $other } se vende con { $usual }.
 admin-unlike-variants = En { $store }, { $name } se vendería con { $terms }, pero { $other } se vende allí con { $usual }. Para igualarlos, cambie después la nueva variante para esa tienda.

@@ -1215,6 +1215,7 @@ admin-charged-in = Ces magasins l’appliqueraient : { $stores }.
 admin-spreads-untaxed = Articles sans taxe dans leur magasin, et qui n’en auraient dans aucun autre : { $count }, comme { $name }. Là où une taxe est due, donnez-leur-en une dans ce magasin.
 admin-tax-namesake = Une autre taxe s’appelle aussi { $name }, et ses articles restent à { $rate }. Pour les changer aussi, modifiez également cette taxe.
 admin-ends-terms = Articles qui perdent leur âge minimum, leur consigne ou leur taxe particulière : { $count }. Par exemple, { $name } passe de { $old } à { $new }. Pour garder les conditions actuelles, corrigez la cellule ou laissez la colonne inutilisée.
+admin-resets-pins = Personnes qui ont déjà un code PIN et reçoivent celui de ce fichier : { $count }, comme { $name }. Le code qu’elles ont choisi depuis ne fonctionnera plus. Pour garder leurs codes, laissez cette colonne inutilisée.
 admin-loses-code = Articles existants qui perdent un code : { $count }. Par exemple, { $code } ne vendra plus { $name }. Pour le garder, ajoutez-le à la ligne. Si la ligne désigne un autre produit, donnez-lui un autre numéro.
 admin-unlike-neighbors = Nouveaux articles sans l’âge minimum, la consigne ou la taxe des autres articles de leur catégorie : { $count }. Par exemple, { $name } serait vendu avec { $terms }, alors que { $other } l’est avec { $usual }.
 admin-unlike-variants = À { $store }, { $name } serait vendu avec { $terms }, alors que { $other } y est vendu avec { $usual }. Pour les aligner, modifiez ensuite la nouvelle variante pour ce magasin.

@@ -3345,3 +3345,24 @@ async fn a_row_for_one_store_asks_before_it_replaces_the_barcode_of_a_namesake()
     })
     .await;
 }
+
+#[tokio::test]
+async fn an_old_staff_list_asks_before_it_sets_the_pins_again() {
+    with_chain(1, async |run| {
+        run.start_with("7,Thing 0,2.00,").await;
+
+        for (pins, is_asked) in [(["5820", "6931"], false), (["5821", "6932"], true)] {
+            let [one, other] = pins;
+            run.publish(format!(
+                "employee_id,name,role,pin\n1,Ada,manager,{one}\n2,Bo,cashier,{other}"
+            ))
+            .await;
+            assert_eq!(
+                run.questions.contains("already have a PIN"),
+                is_asked,
+                "{pins:?}"
+            );
+        }
+    })
+    .await;
+}
