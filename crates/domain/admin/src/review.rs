@@ -532,6 +532,22 @@ pub fn merge_effects<'a>(
         .note()
     });
 
+    let mut by_item = BTreeMap::<_, Vec<&str>>::new();
+    for (own, chains) in pairs {
+        let names = by_item.entry((&own.id, &own.description)).or_default();
+        names.push(&chains.description);
+    }
+    by_item.retain(|_, names| names.len() > 1);
+    let split = by_item.iter().next().map(|((_, name), names)| {
+        admin::SplitsItem {
+            count: by_item.len(),
+            name: *name,
+            one: names[0],
+            other: names[1],
+        }
+        .note()
+    });
+
     let mut pending = pairs.iter().filter(|(own, _)| scheduled.contains(&own.id));
     let dropped = pending.next().map(|(own, _)| {
         admin::DropsScheduled {
@@ -553,7 +569,7 @@ pub fn merge_effects<'a>(
         .note()
     });
 
-    notes.extend([unlike, joined, dropped].into_iter().flatten());
+    notes.extend([unlike, joined, split, dropped].into_iter().flatten());
     notes
 }
 

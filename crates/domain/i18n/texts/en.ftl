@@ -1190,6 +1190,7 @@ admin-merges-store-items = Items that stores added themselves have the same barc
 admin-merged-terms = Merged items that get another tax, minimum age or deposit, or other linked items: { $count }. For example, { $name } goes from { $old } to { $new }.
 admin-joins-items = Cases in which several items of one store become one, with one price and one stock: { $count }. For example, { $one } and { $other }. A withdrawal does not separate them again.
 admin-merges-unlike = Merged items whose names have no word in common: { $count }. Check that { $ours } and { $theirs } are the same goods. If not, give one of them another barcode first.
+admin-splits-item = Items of a store that match several of the chain’s: { $count }. For example, { $name } becomes both { $one } and { $other }. Each barcode sells its own item, but one of them gets all of the stock and the store’s promotions. Count them afterward.
 admin-terms-only-in-store = Items that have a minimum age, a deposit or a linked item in a store, but none at head office: { $count }. One of them is { $name }. That store keeps its own. All other stores sell the item without them, until head office publishes them.
 admin-drops-scheduled = Merged items with a scheduled change that will no longer start: { $count }. One of them is { $name }. Schedule it again afterward.
 admin-reuses-number = Numbers that a store already uses for something else: { $count }. For example, { $number } is { $ours } there, and would become { $theirs }. Choose another number unless the two are the same.

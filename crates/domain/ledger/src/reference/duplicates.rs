@@ -40,6 +40,20 @@ pub enum Counterpart {
     Namesake { own: Item, code: String },
 }
 
+/// An item of the store's own, and the chain's item that replaces it.
+struct Duplicate {
+    own: Item,
+    chains: Item,
+    /// The chain's other items that have one of its barcodes, such as flavors that the store has sold as one item.
+    others: Vec<Item>,
+}
+
+impl Duplicate {
+    fn matches(&self) -> impl Iterator<Item = &Item> {
+        self.others.iter().chain([&self.chains])
+    }
+}
+
 /// Of two items that are the same goods, the lesser is merged into the greater.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Precedence {
@@ -351,8 +365,8 @@ impl StoreView<'_> {
         Ok(items)
     }
 
-    /// Returns each of the store's own items that waits to be merged, with the chain's item.
-    fn duplicates(&self) -> Result<BTreeMap<ItemId, (Item, Item)>> {
+    /// Returns each of the store's own items that waits to be merged.
+    fn duplicates(&self) -> Result<BTreeMap<ItemId, Duplicate>> {
         let mut candidates = BTreeSet::new();
         for row in Rows::with_prefix(self.tables, Table::Book, SHARED_CODE_PREFIX) {
             let (key, _) = row?;
@@ -370,7 +384,25 @@ impl StoreView<'_> {
                 if let Counterpart::Duplicate(own) = counterpart
                     && own.replacement().is_none()
                 {
-                    pairs.insert(own.id.clone(), (own, chains.clone()));
+                    let mut others = Vec::new();
+                    if let Some(earlier) = pairs.remove(&own.id) {
+                        let Duplicate {
+                            chains,
+                            others: more,
+                            ..
+                        } = earlier;
+                        others.extend(more.into_iter().chain([chains]));
+                    }
+
+                    let chains = chains.clone();
+                    pairs.insert(
+                        own.id.clone(),
+                        Duplicate {
+                            own,
+                            chains,
+                            others,
+                        },
+                    );
                 }
             }
         }
@@ -389,11 +421,8 @@ impl StoreView<'_> {
             // An item's replacement may be merged in its turn.
             item: &|id| {
                 let replacements =
-                    std::iter::successors(pairs.get(id), |(_, chains)| pairs.get(&chains.id));
-                replacements
-                    .last()
-                    .map_or(id, |(_, chains)| &chains.id)
-                    .clone()
+                    std::iter::successors(pairs.get(id), |it| pairs.get(&it.chains.id));
+                replacements.last().map_or(id, |it| &it.chains.id).clone()
             },
             product: &Clone::clone,
             department: &Clone::clone,
@@ -419,10 +448,13 @@ impl StoreView<'_> {
 
         let mut published = Vec::new();
         // Of several items that become one, the last supplies the terms, so those on sale come last.
-        for (own, chains) in pairs.values().sorted_by_key(|(own, _)| !own.archived) {
-            writes.extend(self.merge_item(own, chains)?);
-            if self.unadopted_item(&chains.id)?.is_none() {
-                published.push(self.fallback(own, chains, &relink)?);
+        for duplicate in pairs.values().sorted_by_key(|it| !it.own.archived) {
+            writes.extend(self.merge_item(duplicate)?);
+
+            for chains in duplicate.matches() {
+                if self.unadopted_item(&chains.id)?.is_none() {
+                    published.push(self.fallback(&duplicate.own, chains, &relink)?);
+                }
             }
         }
         Ok(Some(Edit {
@@ -467,11 +499,14 @@ impl StoreView<'_> {
         Ok(change)
     }
 
-    fn merge_item(&self, own: &Item, chains: &Item) -> Result<Vec<RecordWrite>> {
+    fn merge_item(&self, duplicate: &Duplicate) -> Result<Vec<RecordWrite>> {
         use catalog::ItemValue::{Archived, Codes, MinStock, ReplacedBy};
 
+        let Duplicate { own, chains, .. } = duplicate;
+
         // The remaining codes now sell the replacement.
-        let codes = own.codes.iter().filter(|code| !chains.codes.contains(code));
+        let is_passed_on = |code: &ItemCode| duplicate.matches().any(|it| it.codes.contains(code));
+        let codes = own.codes.iter().filter(|code| !is_passed_on(code));
         let retired = vec![
             Archived(true),
             ReplacedBy(Some(chains.id.clone())),

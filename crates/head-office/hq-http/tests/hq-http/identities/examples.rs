@@ -3366,3 +3366,43 @@ async fn an_old_staff_list_asks_before_it_sets_the_pins_again() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn each_barcode_of_a_stores_item_sells_the_chains_item_that_has_it() {
+    let [peach, greek] = BARCODES;
+    let rows = [
+        format!("61,Thing 0 peach,1.10,{peach}"),
+        format!("62,Thing 0 Greek,1.90,{greek}"),
+    ];
+
+    for (files, is_joining) in itertools::iproduct!([&rows[..], &[rows.join("\n")]], [true, false])
+    {
+        with_chain(1, async |run| {
+            let own = format!("{HEADER},age_min,deposit\n50,Thing 0,1.00,{peach};{greek},21,0.10");
+            run.shops[0].import(&own, run.now_ms);
+            if !is_joining {
+                run.start_with("1,Thing 1,1.00,").await;
+            }
+
+            for file in files {
+                run.publish(format!("{HEADER}\n{file}")).await;
+            }
+            if is_joining {
+                run.start_with("1,Thing 1,1.00,").await;
+            } else if files.len() == 1 {
+                assert!(run.questions.contains("becomes both"), "{}", run.questions);
+            }
+            run.sync_all().await;
+
+            for (barcode, price) in [(peach, 110), (greek, 190)] {
+                let sold = run.shops[0].scan(barcode).unwrap();
+                assert_eq!(
+                    (sold.price.minor(), sold.age_min, sold.deposit.is_some()),
+                    (price, Some(21), true),
+                    "{files:?}, {is_joining}"
+                );
+            }
+        })
+        .await;
+    }
+}
