@@ -41,14 +41,23 @@ impl StoreView<'_> {
 
         for (item, is_stated) in new {
             // The merge passes on all terms, but it follows later, and the item is on sale at once.
-            let merged_age = if is_stated("age_min") {
-                None
+            let duplicates = if is_stated("age_min") && is_stated("deposit") {
+                Vec::new()
             } else {
-                self.age_of_duplicates(item)?
+                self.duplicates_of(item)?
             };
+            let merged_age = duplicates.iter().filter_map(|it| it.age_min).max();
+            let merged_age = merged_age.filter(|_| !is_stated("age_min"));
+            let merged_deposit = duplicates.iter().find_map(|it| it.deposit);
+            let merged_deposit = merged_deposit.filter(|_| !is_stated("deposit"));
+
             item.age_min = merged_age.or(item.age_min);
-            let is_stated =
-                |field| is_stated(field) || (field == "age_min" && merged_age.is_some());
+            item.deposit = merged_deposit.or(item.deposit);
+            let is_stated = |field| match field {
+                "age_min" if merged_age.is_some() => true,
+                "deposit" if merged_deposit.is_some() => true,
+                other => is_stated(other),
+            };
 
             let Some(variants) = item.product().and_then(|id| products.get(id)) else {
                 let stated = StatedTerms {
@@ -87,13 +96,17 @@ impl StoreView<'_> {
         self.check_read_errors()
     }
 
-    /// Returns the highest minimum age among the store's items that will be merged into a new one.
-    fn age_of_duplicates(&self, new: &Item) -> Result<Option<u8>> {
-        let ages = self.counterparts(new)?.into_iter().map(|it| match it {
-            Counterpart::Duplicate(own) => own.age_min,
-            Counterpart::Namesake { .. } => None,
-        });
-        Ok(ages.max().flatten())
+    /// Returns the store's items that are the same goods as a new one. One may have been merged into another item already,
+    /// by another of its barcodes.
+    fn duplicates_of(&self, new: &Item) -> Result<Vec<Item>> {
+        let own = self
+            .counterparts(new)?
+            .into_iter()
+            .filter_map(|it| match it {
+                Counterpart::Duplicate(own) => Some(own),
+                Counterpart::Namesake { .. } => None,
+            });
+        Ok(own.collect())
     }
 
     /// Returns the items on sale of some products. An item without variants gives its id to the product that it becomes.

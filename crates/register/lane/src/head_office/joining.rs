@@ -174,10 +174,13 @@ impl JoinReview {
         };
         let taxed = stating("tax");
 
-        // Any other age is this store's own, which other stores do not check.
-        let aged = stating("age_min");
+        // Any other age or deposit is this store's own, which other stores lack.
+        let [aged, with_deposit] = ["age_min", "deposit"].map(stating);
         for (_, chains) in &mut review.duplicates {
             chains.age_min.take_if(|_| !aged.contains(&chains.id.0));
+            chains
+                .deposit
+                .take_if(|_| !with_deposit.contains(&chains.id.0));
         }
 
         let lacking = admin::terms_only_in_store(&review.duplicates);

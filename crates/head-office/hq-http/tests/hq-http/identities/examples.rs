@@ -3386,6 +3386,9 @@ async fn each_barcode_of_a_stores_item_sells_the_chains_item_that_has_it() {
 
             for file in files {
                 run.publish(format!("{HEADER}\n{file}")).await;
+                if !is_joining {
+                    run.sync_all().await;
+                }
             }
             if is_joining {
                 run.start_with("1,Thing 1,1.00,").await;
