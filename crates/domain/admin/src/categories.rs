@@ -31,15 +31,31 @@ pub(crate) fn set_defaults(
         .categories
         .retain(|_, it| *it != CategoryDefaults::default());
 
-    let mut items = Vec::new();
+    let mut records = followers(&after, state);
+    records.push(Record::Settings(after));
+    records
+}
+
+/// Returns the items that change with the defaults in `after`.
+fn followers(after: &Settings, state: &dyn AdminState) -> Vec<Record> {
+    let before = state.settings();
+    let has_tax = |it: &Category| after.categories.get(it).is_some_and(|it| it.tax.is_some());
+
+    // Items are compared with the others that take their tax from the same default.
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
     state.any_item(&mut |item| {
-        items.extend(category.contains(item).then(|| item.clone()));
+        let category = item.category();
+        if before.defaults_of(&category) != after.defaults_of(&category) {
+            let source = category.lineage().find(has_tax);
+            groups.entry(source).or_default().push(item.clone());
+        }
         false
     });
 
-    let mut records = follow_defaults(items, &after, state);
-    records.push(Record::Settings(after));
-    records
+    groups
+        .into_values()
+        .flat_map(|items| follow_defaults(items, after, state))
+        .collect()
 }
 
 /// Returns those of a category's `items` that change with the defaults in `after`.
@@ -81,37 +97,35 @@ pub(crate) fn follow_written_defaults(writes: &mut Vec<RecordWrite>, state: &dyn
 
     // An item cannot be sold with a tax that does not exist.
     let places = BTreeMap::from_iter(writes.iter().map(RecordWrite::key).zip(0_usize..));
-    for defaults in after.categories.values_mut() {
-        defaults.tax.take_if(|id| {
-            state.tax(id).is_none() && !places.contains_key(&(RecordSection::Taxes, id.0.clone()))
-        });
+    let exists = |id: &TaxId| {
+        state.tax(id).is_some() || places.contains_key(&(RecordSection::Taxes, id.0.clone()))
+    };
+    for (category, defaults) in &mut after.categories {
+        if defaults.tax.as_ref().is_some_and(|id| !exists(id)) {
+            defaults.tax = before
+                .categories
+                .get(category)
+                .and_then(|it| it.tax.clone());
+        }
     }
 
-    // Items are compared with the others that take their tax from the same default.
-    let mut groups = BTreeMap::<_, Vec<_>>::new();
-    state.any_item(&mut |item| {
-        let category = item.category();
-        if before.defaults_of(&category) != after.defaults_of(&category) {
-            let has_tax =
-                |it: &Category| after.categories.get(it).is_some_and(|it| it.tax.is_some());
-            let source = category.lineage().find(has_tax);
-            groups.entry(source).or_default().push(item.clone());
-        }
-        false
-    });
-
-    let followers = groups
-        .into_values()
-        .flat_map(|items| follow_defaults(items, &after, state));
-    for new in followers {
+    for new in followers(&after, state) {
         let key = new.key();
         let Some(old) = state.item(&key.1.as_str().into()) else {
             continue;
         };
-        let followed = RecordWrite::select(&new, Record::Item(old).changed_fields(&new));
+        let category = old.category();
+        let old = Record::Item(old);
+        let followed = RecordWrite::select(&new, old.changed_fields(&new));
+
+        let row = places.get(&key).map(|place| &mut writes[*place]);
+        let written = row.as_ref().and_then(|it| it.apply(Some(&old)));
+        if matches!(written, Some(Record::Item(item)) if item.category() != category) {
+            continue;
+        }
 
         // An item's own row decides the fields that it states.
-        match (places.get(&key).map(|place| &mut writes[*place]), followed) {
+        match (row, followed) {
             (None, followed) => writes.push(followed),
             (Some(RecordWrite::Item(_, stated)), RecordWrite::Item(_, mut values)) => {
                 values.retain(|value| stated.iter().all(|it| it.field() != value.field()));
