@@ -54,6 +54,15 @@ impl Duplicate {
     }
 }
 
+/// Makes the sales bans on an item cover every item that takes one of its barcodes.
+fn extend_bans(settings: &mut Settings, duplicates: &BTreeMap<ItemId, Duplicate>) {
+    for ban in &mut settings.not_sold {
+        let banned = ban.goods.items.iter().filter_map(|id| duplicates.get(id));
+        let others = Vec::from_iter(banned.flat_map(|it| &it.others).map(|it| it.id.clone()));
+        ban.goods.items.extend(others);
+    }
+}
+
 /// Of two items that are the same goods, the lesser is merged into the greater.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Precedence {
@@ -434,6 +443,9 @@ impl StoreView<'_> {
         let mut writes = Vec::new();
         let mut add_relinked = |old: Record| {
             let mut new = old.clone();
+            if let Record::Settings(settings) = &mut new {
+                extend_bans(settings, &pairs);
+            }
             relink.record(&mut new);
 
             // A kit of two items that turn out to be one keeps its parts, which lead to their replacement.
@@ -519,9 +531,11 @@ impl StoreView<'_> {
             writes.push(RecordWrite::Item(item.clone(), vec![MinStock(Some(level))]));
         }
         if let Some(recall) = self.recall(&own.id) {
-            writes.push(RecordWrite::Recall(Recall {
-                item: item.clone(),
-                ..recall
+            writes.extend(duplicate.matches().map(|it| {
+                RecordWrite::Recall(Recall {
+                    item: it.id.clone(),
+                    ..recall.clone()
+                })
             }));
         }
 

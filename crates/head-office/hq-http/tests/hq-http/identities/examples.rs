@@ -3380,6 +3380,7 @@ async fn each_barcode_of_a_stores_item_sells_the_chains_item_that_has_it() {
         with_chain(1, async |run| {
             let own = format!("{HEADER},age_min,deposit\n50,Thing 0,1.00,{peach};{greek},21,0.10");
             run.shops[0].import(&own, run.now_ms);
+            run.shops[0].import("item_id,recalled_lots,reason\n50,L7,glass", run.now_ms);
             if !is_joining {
                 run.start_with("1,Thing 1,1.00,").await;
             }
@@ -3404,6 +3405,9 @@ async fn each_barcode_of_a_stores_item_sells_the_chains_item_that_has_it() {
                     (price, Some(21), true),
                     "{files:?}, {is_joining}"
                 );
+
+                let is_merged_at_once = is_joining || files.len() == 1;
+                assert!(!is_merged_at_once || run.shops[0].view().recall(&sold.id).is_some());
             }
         })
         .await;
