@@ -179,6 +179,12 @@ pub(super) fn review_variants_in_stores(
         return Ok(Vec::new());
     }
 
+    // Variants with the same terms need only one comparison.
+    for added in new.values_mut() {
+        let mut seen = BTreeSet::new();
+        added.retain(|(write, _)| seen.insert(TERMS.map(|field| write.field_value(field))));
+    }
+
     let mut variants = BTreeMap::new();
     state.each_item(&mut |item| {
         if let Some(added) = new.get(product_of(item)).filter(|_| !item.archived) {
