@@ -1196,6 +1196,7 @@ admin-drops-scheduled = Merged items with a scheduled change that will no longer
 admin-reuses-number = Numbers that a store already uses for something else: { $count }. For example, { $number } is { $ours } there, and would become { $theirs }. Choose another number unless the two are the same.
 admin-takes-code = Labels that would sell another item: { $count }. For example, { $code } sells { $ours }, and would sell { $theirs }.
 admin-shares-number = The number { $number } keeps meaning the chain's { $theirs }. In files, write { $number }~{ $tag } for { $ours }.
+admin-number-of-adopted = New items with a number that the chain already uses: { $count }. For example, { $number } is { $ours }. Registers would go on selling that under it, but head office’s price lists and recalls for { $number } would reach { $theirs }. Choose another number. To rename the existing item, use its page.
 admin-adopts-without-terms = Items of one store that all others would get too, also those that join later, but without their tax, minimum age, deposit or contents: { $count }, such as { $name }. Choose that store, or use “Add to all stores” first.
 admin-access-only-here = This changes { $name }’s access only in this store. In any other store of the chain, the old PIN and role keep working until they are changed there or at head office.
 admin-misses-store-defaults = { $name } moves to a category for which { $store } has its own tax or minimum age, and does not get them. Choose that store afterward, and set them for the item.

@@ -1165,6 +1165,7 @@ admin-drops-scheduled = Artículos unidos con un cambio programado que ya no emp
 admin-reuses-number = Números que una tienda ya usa para otra cosa: { $count }. Por ejemplo, allí { $number } es { $ours } y pasaría a ser { $theirs }. Elija otro número si no son lo mismo.
 admin-takes-code = Etiquetas que venderían otro artículo: { $count }. Por ejemplo, { $code } vende { $ours } y pasaría a vender { $theirs }.
 admin-shares-number = El número { $number } sigue designando { $theirs } de la cadena. En los archivos, escriba { $number }~{ $tag } para { $ours }.
+admin-number-of-adopted = Artículos nuevos con un número que la cadena ya usa: { $count }. Por ejemplo, { $number } es { $ours }. Las cajas seguirían vendiéndolo con ese número, pero las listas de precios y las retiradas de la central para { $number } llegarían a { $theirs }. Elija otro número. Para cambiar el nombre del artículo existente, use su página.
 admin-adopts-without-terms = Artículos de una tienda que recibirían también las demás, incluidas las futuras, pero sin su impuesto, edad mínima, depósito o contenido: { $count }, como { $name }. Elija esa tienda, o añádalos antes a todas las tiendas.
 admin-access-only-here = Esto cambia el acceso de { $name } solo en esta tienda. En cualquier otra tienda de la cadena, el PIN y el rol anteriores siguen valiendo hasta que se cambien allí o en la central.
 admin-misses-store-defaults = { $name } pasa a una categoría para la que { $store } tiene su propio impuesto o edad mínima, y no los recibe. Elija después esa tienda y fíjelos en el artículo.

@@ -3413,3 +3413,28 @@ async fn each_barcode_of_a_stores_item_sells_the_chains_item_that_has_it() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_is_asked_before_a_new_item_takes_an_adopted_items_number() {
+    for (is_adopted, barcode) in itertools::iproduct!([true, false], [BARCODES[1], ""]) {
+        with_chain(1, async |run| {
+            let item = run
+                .start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+                .await;
+            if is_adopted {
+                run.adopt(0, item).await;
+                run.sync_all().await;
+            }
+
+            run.publish(format!("{HEADER}\n7,Thing 1,3.20,{barcode}"))
+                .await;
+            assert_eq!(
+                run.questions.contains("that the chain already uses"),
+                is_adopted,
+                "{}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}

@@ -153,6 +153,35 @@ pub(super) fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Resul
     }))
 }
 
+/// Asks about new items with the number of an adopted one. Registers would leave it to that one, and files to the new one.
+pub(super) fn review_adopted_numbers(
+    items: &[&Item],
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    let section = RecordSection::Items;
+    let is_new = |it: &&&Item| !it.id.is_from_a_store() && state.item(&it.id).is_none();
+    let new = Vec::from_iter(items.iter().filter(is_new));
+    let numbered = state.numbered_in_stores(section, new.iter().map(|it| it.id.number()))?;
+
+    let mut taken = new.iter().filter_map(|item| {
+        let ids = numbered.get(item.id.number())?.iter();
+        let mut others = ids.filter_map(|id| state.item(&id.as_str().into()));
+
+        let adopted = others.find(|it| !it.archived && state.is_chains_item(&it.id))?;
+        Some((adopted, item))
+    });
+
+    Ok(taken.next().map(|(adopted, new)| {
+        i18n::admin::NumberOfAdopted {
+            count: 1 + taken.count(),
+            number: new.id.number(),
+            ours: &adopted.description,
+            theirs: &new.description,
+        }
+        .note()
+    }))
+}
+
 /// Asks about new items without a barcode whose number keeps selling a store's other goods.
 pub(super) fn review_taken_numbers(
     items: &[&Item],
