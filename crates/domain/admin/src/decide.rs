@@ -53,6 +53,9 @@ fn try_decide(
     };
 
     resolve_numbers(&mut writes, is_file, state);
+    if matches!(state.site(), DecisionSite::Lane(_)) {
+        writes = RecordWrite::expand_recalls(writes, state);
+    }
     if state.is_one_store() && writes.iter().any(|it| it.key().0 == RecordSection::Taxes) {
         writes.extend(taxes::follow_twins(&writes, &state.taxes()));
     }

@@ -163,6 +163,7 @@ file = "item_id,description,price,plu\ntea,Tea,2.79,4012" # head office | Catalo
 file = "item_id,description,price,plu\ntea,Tea,2.79," | Catalog | 4011 will no longer sell Tea
 file = "item_id,description,price,plu\ntea,Tea,2.79,4011" | Catalog | saved
 file = "item_id,price\ntea,2.79" | Catalog | saved
+file = "item_id,recalled_lots,reason\n0036000291452,*,glass" | Catalog | item: ItemId("036000291452"), all_lots: true
 file = "item_id,price\ntea,2.99" # head office | Catalog | saved
 file = "item_id,price\ntea,2.10" # head office | Catalog | asked Tea costs you 2.40
 save-records = [{ Promotion = { id = "a", position = 0, text = "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\npercent_off = 20" } }] | Promotions | below its cost of 2.40

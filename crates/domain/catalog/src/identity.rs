@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     CustomerId, Department, DepartmentId, Employee, EmployeeId, Gtin, Item, ItemCode, ItemId,
-    ProductId, Reference, fold_text,
+    ProductId, Recall, Reference, fold_text,
 };
 
 const SEPARATOR: char = '~';
@@ -214,6 +214,37 @@ impl dyn Reference + '_ {
         replacements.take(1 + REPLACEMENTS_MAX).last()
     }
 
+    /// Returns the recalls that concern an item: its own, and those of its barcodes.
+    pub fn recalls_of(&self, item: &Item) -> impl Iterator<Item = Recall> {
+        item.recall_keys().filter_map(|key| self.recall(&key))
+    }
+
+    /// Returns a recall under each key that its goods have in this store. `recall.item` is an id or a barcode.
+    ///
+    /// The copies under barcodes also stop goods that reach the store later, whichever id they come with.
+    pub fn expand_recall(&self, recall: &Recall) -> Vec<Recall> {
+        // Any other number of one store's item may sell other goods here.
+        let barcode = ItemCode::parse(recall.item.number()).ok();
+        let code = barcode
+            .filter(ItemCode::is_universal)
+            .or_else(|| ItemCode::parse(&recall.item.0).ok());
+        let by_code = || self.current_item(&self.item_by_code(code.as_ref()?)?.id);
+
+        let keys = match self.current_item(&recall.item).or_else(by_code) {
+            Some(item) => BTreeSet::from_iter(item.recall_keys()),
+            None => {
+                let barcode = code.iter().filter_map(ItemCode::recall_key);
+                barcode.chain([recall.item.clone()]).collect()
+            }
+        };
+
+        let under = |item| Recall {
+            item,
+            ..recall.clone()
+        };
+        keys.into_iter().map(under).collect()
+    }
+
     /// Implements [`Reference::item_by_code`]. `holder` looks up the items' codes.
     ///
     /// The labels in a store keep their meaning whatever the chain sends, so the store's own items come first.
@@ -286,9 +317,20 @@ impl ItemCode {
             _ => false,
         }
     }
+
+    /// Returns the key of this barcode's recall. Other codes have none, because they mean other goods in other stores.
+    pub fn recall_key(&self) -> Option<ItemId> {
+        self.is_universal().then(|| ItemId(self.to_printed()))
+    }
 }
 
 impl Item {
+    /// Returns the keys under which a recall of these goods may be stored.
+    fn recall_keys(&self) -> impl Iterator<Item = ItemId> {
+        let barcodes = self.codes.iter().filter_map(ItemCode::recall_key);
+        std::iter::once(self.id.clone()).chain(barcodes)
+    }
+
     /// Returns the item that is sold in this one's place. Restoring this item ends that.
     pub fn replacement(&self) -> Option<&ItemId> {
         self.selling.replaced_by.as_ref().filter(|_| self.archived)

@@ -60,6 +60,7 @@ pub enum Record {
 /// previous one. To cancel a recall, send one that covers no lots.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recall {
+    /// The item's id, or a barcode as it is printed, which stands for any item that has it.
     pub item: ItemId,
     /// Whether the recall covers every lot, including units whose lot is unknown.
     #[serde(default)]

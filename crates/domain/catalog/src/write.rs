@@ -3,7 +3,7 @@
 //! Forms and files are parsed into [`RecordWrite`]s where they enter. Nothing else is decided, journaled or
 //! published, so no reader has to parse them again.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use money::Currency;
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::{
     Employee, EmployeeId, EmployeeValue, Item, ItemId, ItemValue, Recall, Record, RecordField,
-    Role, Settings,
+    Reference, Role, Settings,
 };
 
 /// The kinds of record, in the order in which they are applied. Later ones may refer to earlier ones.
@@ -75,6 +75,34 @@ impl From<Record> for RecordWrite {
 }
 
 impl RecordWrite {
+    /// Repeats each recall under every key that its goods have in a store, so that it is also lifted under all of them.
+    /// The recalls come last: first those that are lifted, then one write with all new lots for each key.
+    pub fn expand_recalls(mut writes: Vec<RecordWrite>, store: &dyn Reference) -> Vec<RecordWrite> {
+        let mut lifted = BTreeSet::new();
+        let mut recalls = BTreeMap::<ItemId, Recall>::new();
+        for write in writes.extract_if(.., |it| matches!(it, RecordWrite::Recall(_))) {
+            let RecordWrite::Recall(recall) = write else {
+                continue;
+            };
+
+            for copy in store.expand_recall(&recall) {
+                let key = copy.item.clone();
+                let earlier = recalls.remove(&key);
+
+                if copy.all_lots || !copy.lots.is_empty() {
+                    let all = earlier.map(|it| it.extended(&copy));
+                    recalls.insert(key, all.unwrap_or(copy));
+                } else {
+                    lifted.insert(key);
+                }
+            }
+        }
+
+        let lifted = lifted.into_iter().map(Recall::lifted);
+        writes.extend(lifted.chain(recalls.into_values()).map(RecordWrite::Recall));
+        writes
+    }
+
     /// Returns the write that gives some fields the values that they have in `record`.
     pub fn select(record: &Record, fields: BTreeSet<RecordField>) -> RecordWrite {
         match record {

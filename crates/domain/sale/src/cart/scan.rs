@@ -188,12 +188,12 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result {
         recall.covers_lot(found.marks.lot.as_deref())
             || lots.any(|lot| recall.covers_lot(Some(&lot)))
     };
-    match ctx.reference.recall(&found.item.id) {
-        Some(recall) if is_covered(&recall) => Err(Refusal::Recalled {
+    match ctx.reference.recalls_of(&found.item).find(is_covered) {
+        Some(recall) => Err(Refusal::Recalled {
             description: description(),
             reason: recall.reason,
         }),
-        _ => Ok(()),
+        None => Ok(()),
     }
 }
 

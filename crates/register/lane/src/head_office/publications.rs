@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use catalog::{
-    Item, ItemCode, ItemId, Layer, LayerWrite, PublishedSlot, Record, RecordId, RecordKey,
-    RecordSection, RecordWrite, Reference, SlotAction, TaxCategory, TaxId,
+    Item, ItemId, Layer, LayerWrite, PublishedSlot, Record, RecordId, RecordKey, RecordSection,
+    RecordWrite, Reference, SlotAction, TaxCategory, TaxId,
 };
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use money::{Rate, UnitCost};
@@ -127,8 +127,7 @@ fn add_group(
     let mut implied = Vec::new();
     let mut introduced = Vec::new();
     let mut rejected = Vec::new();
-    for mut write in writes {
-        find_recalled_item(&mut write, &store);
+    for mut write in RecordWrite::expand_recalls(writes, &store) {
         let key = write.key();
         let before = store.record(&key)?.map(|record| store.in_layer(record));
 
@@ -229,19 +228,6 @@ fn missing_stock(
         .item(&item)
         .is_some()
         .then_some(Record::Stock { item, milli, cost }))
-}
-
-/// Points a recall at the item that the store sells. It may name one that was merged, or a barcode that head office
-/// does not know.
-fn find_recalled_item(write: &mut RecordWrite, store: &dyn Reference) {
-    let RecordWrite::Recall(recall) = write else {
-        return;
-    };
-
-    let by_barcode = || store.item_by_code(&ItemCode::parse(&recall.item.0).ok()?);
-    if let Some(item) = store.current_item(&recall.item).or_else(by_barcode) {
-        recall.item = item.id;
-    }
 }
 
 /// Applies a published write. The error is the reason why this store cannot use it.

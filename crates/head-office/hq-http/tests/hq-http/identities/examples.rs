@@ -3438,3 +3438,66 @@ async fn head_office_is_asked_before_a_new_item_takes_an_adopted_items_number() 
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_recall_of_one_stores_item_spares_other_goods_with_its_number() {
+    for number in ["7", "4040"] {
+        with_chain(1, async |run| {
+            let other = format!("{HEADER}\n{number},Thing 6 leeks,1.00,4040");
+            run.shops[1].import(&other, run.now_ms);
+            let item = run.start_with(&format!("{number},Thing 5,3.00,")).await;
+
+            run.publish(format!(
+                "item_id,recalled_lots,reason\n{},*,glass",
+                item.id.0
+            ))
+            .await;
+            run.sync_all().await;
+
+            let recalls = |shop: &Shop| {
+                let store: &dyn Reference = &shop.view();
+                store.recalls_of(&shop.scan(number).unwrap()).count()
+            };
+            assert_eq!([0, 1].map(|it| recalls(&run.shops[it])), [1, 0]);
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_recall_stops_goods_that_reach_a_store_later_until_it_is_lifted() {
+    let [barcode, _] = BARCODES;
+    let padded = format!("{barcode:0>14}");
+    let routes = ["shipment", "own item", "publication", "adoption"];
+
+    for (named, route) in itertools::iproduct!([barcode, &padded, "7"], routes) {
+        with_chain(1, async |run| {
+            let item = run.start_with(&format!("7,Thing 0,3.00,{barcode}")).await;
+            run.publish(format!("item_id,recalled_lots,reason\n{named},*,glass"))
+                .await;
+            run.sync_all().await;
+
+            let file = format!("{HEADER}\n80,Thing 0,3.00,{barcode}");
+            match route {
+                "shipment" => run.transfer(0, 1, item).await,
+                "own item" => run.shops[1].import(&file, run.now_ms),
+                "publication" => _ = run.publish(file).await,
+                _ => run.adopt(0, item).await,
+            }
+            run.sync_all().await;
+
+            let is_recalled = |shop: &Shop| {
+                let sold = shop.scan(barcode).unwrap();
+                let store: &dyn Reference = &shop.view();
+                store.recalls_of(&sold).any(|it| it.covers_lot(None))
+            };
+            assert!(run.shops[..2].iter().all(is_recalled), "{named}, {route}");
+
+            run.publish(format!("item_id,recalled_lots,reason\n{barcode},,over"))
+                .await;
+            run.sync_all().await;
+            assert!(!run.shops[..2].iter().any(is_recalled), "{named}, {route}");
+        })
+        .await;
+    }
+}

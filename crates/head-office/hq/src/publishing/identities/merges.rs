@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use admin::{AdminState, Change};
-use catalog::{Item, ItemId, Record, RecordId, RecordSection, RecordWrite, Reference, TaxId};
+use catalog::{
+    Item, ItemCode, ItemId, Record, RecordId, RecordSection, RecordWrite, Reference, TaxId,
+};
 use i18n::Note;
 use itertools::Itertools;
 
@@ -297,8 +299,7 @@ pub(in crate::publishing) fn other_names(
     let mut names = BTreeSet::new();
     for (_, record) in state.in_stores(meant.into_iter().map(|id| (section, id.0)))? {
         if let Record::Item(own) = record {
-            let barcodes = own.codes.iter().filter(|code| code.is_universal());
-            names.extend(barcodes.map(|code| ItemId(code.to_printed())));
+            names.extend(own.codes.iter().filter_map(ItemCode::recall_key));
             names.extend(state.copies_of(&own.id)?);
         }
     }
