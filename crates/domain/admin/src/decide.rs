@@ -149,6 +149,7 @@ fn try_decide(
             questions.extend(review::review_ended_terms(&change, state));
             questions.extend(review::review_reset_pins(&change, state));
             questions.extend(review::review_lost_codes(&change, state));
+            questions.extend(review::review_moved_codes(&change, state));
             questions.extend(review::review_chain_items(&change, state));
         } else {
             questions.extend(review::review_reused_item(&change, state));

@@ -694,6 +694,48 @@ pub(crate) fn review_lost_codes(change: &Change, state: &dyn AdminState) -> Opti
     Some(Question(question.note()))
 }
 
+/// Asks about a file that gives an item a code which another keeps too, so that it stops selling that one.
+pub(crate) fn review_moved_codes(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    let records = Vec::from_iter(&change.records);
+    let written = written_items(&records);
+
+    // Between the chain's items and a store's, head office asks, and the same goods are merged.
+    let is_moved = |holder: &Item, item: &Item| {
+        let [is_holder_local, is_local] = [holder, item].map(|it| it.id.is_from_a_store());
+        match state.site() {
+            DecisionSite::Lane(_) => is_holder_local == is_local || !holder.is_same_goods(item),
+            DecisionSite::HeadOffice { .. } => !is_holder_local && !is_local,
+        }
+    };
+
+    let mut moved = Vec::new();
+    for &item in written.values().filter(|it| !it.archived) {
+        let old_codes = state.item(&item.id).map_or(Vec::new(), |old| old.codes);
+
+        for code in item.codes.iter().filter(|it| !old_codes.contains(it)) {
+            let Some(holder) = state.item_by_code(code) else {
+                continue;
+            };
+
+            let after = written.get(&holder.id).copied().unwrap_or(&holder);
+            let keeps_code = !after.archived && after.codes.contains(code);
+            if holder.id != item.id && keeps_code && is_moved(&holder, item) {
+                moved.push((code, holder.description, &item.description));
+                break;
+            }
+        }
+    }
+
+    let (code, ours, theirs) = moved.first()?;
+    let question = admin::TakesCode {
+        count: moved.len(),
+        code: code.to_printed(),
+        ours,
+        theirs,
+    };
+    Some(Question(question.note()))
+}
+
 /// Asks about a store's file that changes what the chain's items sell for, as its catalog from before joining does.
 pub(crate) fn review_chain_items(change: &Change, state: &dyn AdminState) -> Option<Question> {
     let describe = |item: &Item| {
