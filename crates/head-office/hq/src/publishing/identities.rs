@@ -67,6 +67,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     let merges = merges::review_merges(&items, change, state)?;
     Ok(merges
         .into_iter()
+        .chain(numbers::review_codes_in_stores(&items, change, state)?)
         .chain(terms::review_moves(change, state)?)
         .chain(terms::review_variants_in_stores(change, state)?)
         .chain(taxes::review_local_taxes(change, state)?)

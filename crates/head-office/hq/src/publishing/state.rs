@@ -389,8 +389,25 @@ impl<'a> ScopeState<'a> {
         &self,
         codes: impl Iterator<Item = ItemCode>,
     ) -> Result<BTreeMap<ItemCode, Vec<ItemId>>> {
-        let codes = BTreeMap::from_iter(codes.map(|code| (indexable(&code.key()), code)));
         let sql = "SELECT DISTINCT code, item FROM store_code WHERE code = $1";
+        self.holders(sql, codes)
+    }
+
+    /// Returns the items that have ever been published or shipped with each code, to any scope.
+    pub fn published_holders(
+        &self,
+        codes: impl Iterator<Item = ItemCode>,
+    ) -> Result<BTreeMap<ItemCode, Vec<ItemId>>> {
+        let sql = "SELECT DISTINCT code, item FROM published_code WHERE code = $1";
+        self.holders(sql, codes)
+    }
+
+    fn holders(
+        &self,
+        sql: &'static str,
+        codes: impl Iterator<Item = ItemCode>,
+    ) -> Result<BTreeMap<ItemCode, Vec<ItemId>>> {
+        let codes = BTreeMap::from_iter(codes.map(|code| (indexable(&code.key()), code)));
         let found = self
             .tx
             .fetch_each::<(String, String)>(sql, codes.keys().map(|key| params![key]))?;

@@ -3501,3 +3501,35 @@ async fn a_recall_stops_goods_that_reach_a_store_later_until_it_is_lifted() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_is_asked_about_a_code_that_sells_other_goods_in_any_store() {
+    let routes = [
+        ("own item", "will go on selling Thing 5"),
+        ("shipment", "would sell another item"),
+        ("adoption", "would sell another item"),
+    ];
+
+    for ((route, question), code) in itertools::iproduct!(routes, ["4040", IN_STORE_CODE]) {
+        with_chain(1, async |run| {
+            let item = run
+                .start_with(&format!("7,Thing 5 plums,3.00,{code}"))
+                .await;
+            match route {
+                "shipment" => run.transfer(0, 1, item).await,
+                "adoption" => run.adopt(0, item).await,
+                _ => {}
+            }
+            run.sync_all().await;
+
+            run.publish(format!("{HEADER}\n80,Thing 6 leeks,3.20,{code}"))
+                .await;
+            assert!(
+                run.questions.contains(question),
+                "{route}, {code}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}

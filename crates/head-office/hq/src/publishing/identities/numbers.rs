@@ -1,6 +1,11 @@
 //! Asks before a number, a code or a name means different things in different stores.
 
-use catalog::{Item, PromotionSection, Record, RecordId, RecordSection, Reference, fold_text};
+use std::collections::{BTreeMap, BTreeSet};
+
+use admin::Change;
+use catalog::{
+    Item, ItemCode, PromotionSection, Record, RecordId, RecordSection, Reference, fold_text,
+};
 use i18n::Note;
 use itertools::Itertools;
 
@@ -120,6 +125,98 @@ pub(super) fn review_taken_codes(items: &[&Item], state: &ScopeState<'_>) -> Opt
         }
         .note(),
     )
+}
+
+/// Asks about codes that sell other goods in only some of the stores: their own, shipped ones, or a narrower scope's.
+pub(super) fn review_codes_in_stores(
+    items: &[&Item],
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<Note>> {
+    let claims = items.iter().flat_map(|item| {
+        let chosen = item.codes.iter().filter(|code| !code.is_universal());
+        chosen.map(move |code| (code, *item))
+    });
+    let claims = claims.collect_vec();
+
+    let codes = || claims.iter().map(|(code, _)| ItemCode::clone(code));
+    let created = state.holders_in_stores(codes())?;
+    let sent = state.published_holders(codes())?;
+
+    let written = change.records.iter().filter_map(|record| match record {
+        Record::Item(item) => Some((&item.id, item)),
+        _ => None,
+    });
+    let written = BTreeMap::from_iter(written);
+
+    // The items that the whole scope has are reviewed elsewhere.
+    let mut rivals = Vec::new();
+    for &(code, item) in &claims {
+        let sent = BTreeSet::from_iter(sent.get(code).into_iter().flatten());
+        let all = created.get(code).into_iter().flatten().chain(sent.clone());
+
+        for id in all.unique() {
+            if *id != item.id && !state.is_published(RecordSection::Items, &id.0) {
+                rivals.push((code, item, id, sent.contains(id)));
+            }
+        }
+    }
+
+    let mut kept = Vec::new();
+    let mut moved = Vec::new();
+    for store in &state.stores {
+        let tag = store.store.tag();
+        let mut here = rivals.clone();
+        here.retain(|(_, _, id, is_sent)| *is_sent || tag.owns(*id));
+        if here.is_empty() {
+            continue;
+        }
+
+        let home = state.of_store(store.store)?;
+        for (code, item, id, _) in here {
+            let sells = |it: &Item| !it.archived && it.codes.contains(code);
+            let Some(rival) = home.item(id).filter(sells) else {
+                continue;
+            };
+
+            let is_released = written.get(id).is_some_and(|it| !sells(it));
+            let is_known = home.item(&item.id).is_some_and(|it| sells(&it));
+            if is_released || is_known || rival.is_same_goods(item) {
+                continue;
+            }
+
+            let clash = (item, code.to_printed(), rival.description, &store.name);
+            if tag.owns(id) && !tag.owns(&item.id) {
+                kept.push(clash);
+            } else {
+                moved.push(clash);
+            }
+        }
+        home.check()?;
+    }
+
+    let [kept_count, moved_count] =
+        [&kept, &moved].map(|all| all.iter().unique_by(|(item, ..)| &item.id).count());
+    let kept = kept.first().map(|(item, code, ours, store)| {
+        i18n::admin::CodeTaken {
+            count: kept_count,
+            store,
+            code,
+            ours,
+            theirs: &item.description,
+        }
+        .note()
+    });
+    let moved = moved.first().map(|(item, code, ours, store)| {
+        i18n::admin::TakesCode {
+            count: moved_count,
+            code,
+            ours: format!("{ours} ({store})"),
+            theirs: &item.description,
+        }
+        .note()
+    });
+    Ok(moved.into_iter().chain(kept).collect())
 }
 
 /// Points out that an adopted item's number will keep meaning another item of the chain.
