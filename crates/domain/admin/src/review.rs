@@ -294,11 +294,13 @@ fn review_categories(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
         let [old_terms, terms] = [&old, new].map(CategoryDefaults::of);
         let [old_defaults, defaults] = [&old, new].map(|it| settings.defaults_of(&it.category()));
         if terms != old_terms {
-            changed.push((
-                new,
-                describe_terms(&old_terms, state),
-                describe_terms(&terms, state),
-            ));
+            // A tax may have several ids.
+            let [before, after] = [&old_terms, &terms].map(|it| describe_terms(it, state));
+            let is_included = |item: &Item| state.tax(&item.tax).map(|it| it.included);
+
+            if before != after || is_included(&old) != is_included(new) {
+                changed.push((new, before, after));
+            }
         }
         if old.category() == new.category() {
             continue;
