@@ -21,6 +21,20 @@ pub struct Relink<'a> {
 /// The new text of each span of a TOML file.
 type Replacements = Vec<(Range<usize>, String)>;
 
+impl Settings {
+    /// Returns the goods that each tender rule, return period and sales ban selects.
+    pub fn item_filters_mut(&mut self) -> impl Iterator<Item = &mut ItemFilter> {
+        let tenders = self
+            .tenders
+            .values_mut()
+            .flat_map(|it| [&mut it.only, &mut it.except]);
+        let periods = self.return_periods.iter_mut().map(|it| &mut it.items);
+        let bans = self.not_sold.iter_mut().map(|it| &mut it.goods);
+
+        tenders.chain(periods).flatten().chain(bans)
+    }
+}
+
 impl Relink<'_> {
     /// Rewrites a record's references. Its own id stays.
     pub fn record(&self, record: &mut Record) {
@@ -74,15 +88,9 @@ impl Relink<'_> {
     pub fn settings(&self, settings: &mut Settings) {
         self.ids(settings.tiles.values_mut().flatten());
 
-        let tenders = settings
-            .tenders
-            .values_mut()
-            .flat_map(|it| [&mut it.only, &mut it.except]);
-        let periods = settings.return_periods.iter_mut().map(|it| &mut it.items);
-        let bans = settings.not_sold.iter_mut().map(|it| &mut it.goods);
         for ItemFilter {
             items, departments, ..
-        } in tenders.chain(periods).flatten().chain(bans)
+        } in settings.item_filters_mut()
         {
             *items = BTreeSet::from_iter(items.iter().map(self.item));
             *departments = BTreeSet::from_iter(departments.iter().map(self.department));
