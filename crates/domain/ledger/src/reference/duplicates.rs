@@ -54,12 +54,12 @@ impl Duplicate {
     }
 }
 
-/// Makes the sales bans on an item cover every item that takes one of its barcodes.
-fn extend_bans(settings: &mut Settings, duplicates: &BTreeMap<ItemId, Duplicate>) {
-    for ban in &mut settings.not_sold {
-        let banned = ban.goods.items.iter().filter_map(|id| duplicates.get(id));
-        let others = Vec::from_iter(banned.flat_map(|it| &it.others).map(|it| it.id.clone()));
-        ban.goods.items.extend(others);
+/// Makes the sales bans and other rules that name an item cover every item that takes one of its barcodes.
+fn extend_rules(settings: &mut Settings, duplicates: &BTreeMap<ItemId, Duplicate>) {
+    for goods in settings.item_filters_mut() {
+        let named = goods.items.iter().filter_map(|id| duplicates.get(id));
+        let others = Vec::from_iter(named.flat_map(|it| &it.others).map(|it| it.id.clone()));
+        goods.items.extend(others);
     }
 }
 
@@ -444,7 +444,7 @@ impl StoreView<'_> {
         let mut add_relinked = |old: Record| {
             let mut new = old.clone();
             if let Record::Settings(settings) = &mut new {
-                extend_bans(settings, &pairs);
+                extend_rules(settings, &pairs);
             }
             relink.record(&mut new);
 
