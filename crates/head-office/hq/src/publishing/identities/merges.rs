@@ -39,6 +39,7 @@ pub(super) fn review_merges(
     let mut merged = Vec::new();
     let mut doubled = Vec::new();
     let mut kept_apart = Vec::new();
+    let mut split_off = Vec::new();
     for item in items {
         for key in candidates(item) {
             let Some(Record::Item(own)) = in_stores.get(&key) else {
@@ -51,7 +52,12 @@ pub(super) fn review_merges(
                 if !current.archived && current.is_same_goods(item) {
                     doubled.push(current);
                 }
-            } else if own.replacement().is_none() && state.is_left_to_stores(&own.id) {
+            } else if own.replacement().is_some() {
+                // A merged item's remaining barcodes sell its replacement until another item gets them.
+                if own.is_same_goods(item) {
+                    split_off.push((&own.id, *item));
+                }
+            } else if state.is_left_to_stores(&own.id) {
                 let mut shared = own.codes.iter().filter(|it| item.codes.contains(it));
 
                 if own.is_same_goods(item) {
@@ -147,7 +153,8 @@ pub(super) fn review_merges(
     for store in &state.stores {
         let tag = store.store.tag();
         let of_store = Vec::from_iter(merged.iter().filter(|(own, _)| tag.owns(&own.id)));
-        if of_store.is_empty() {
+        let split_here = Vec::from_iter(split_off.iter().filter(|(own, _)| tag.owns(*own)));
+        if of_store.is_empty() && split_here.is_empty() {
             continue;
         }
 
@@ -157,8 +164,12 @@ pub(super) fn review_merges(
             .iter()
             .map(|(own, chains)| (own.clone(), admin::regrouped(own, chains)));
         let own = state.of_store(store.store)?;
+        let split_pairs = split_here.iter().filter_map(|(id, chains)| {
+            let sold = (&own as &dyn Reference).current_item(id)?;
+            (sold.id != chains.id).then(|| (sold, Item::clone(chains)))
+        });
         regrouping.extend(admin::review_regrouping(
-            &pairs.collect_vec(),
+            &pairs.chain(split_pairs).collect_vec(),
             &own.settings,
             &own.promotions(),
         ));
