@@ -52,6 +52,7 @@ pub(crate) fn review(
     notes.extend(review_new_variants(&records, state));
     notes.extend(review_categories(&records, state));
     notes.extend(review_set_apart(&records, state));
+    notes.extend(review_archived_parts(&records, state));
     notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {
@@ -255,6 +256,37 @@ fn review_taken_numbers(records: &[&Record], state: &dyn AdminState) -> Option<N
         theirs: &new.description,
     };
     Some(question.note())
+}
+
+/// Asks about archiving a kit's component or a linked item, which stops the sale of the items that need it.
+fn review_archived_parts(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
+    let written = written_items(records);
+
+    let mut archived = written.clone();
+    archived.retain(|id, new| {
+        new.archived && new.replacement().is_none() && state.item(id).is_some_and(|it| !it.archived)
+    });
+    if archived.is_empty() {
+        return None;
+    }
+
+    let mut stopped = Vec::new();
+    state.any_item(&mut |stored| {
+        let item = written.get(&stored.id).copied().unwrap_or(stored);
+        let parts = item.selling.kit.iter().map(|it| &it.item);
+        let mut needed = parts.chain(&item.selling.linked);
+
+        if !item.archived
+            && let Some(part) = needed.find_map(|id| archived.get(id))
+        {
+            stopped.push((item.description.clone(), &part.description));
+        }
+        false
+    });
+
+    let (name, part) = stopped.first()?;
+    let count = stopped.len();
+    Some(admin::ArchivesPart { count, name, part }.note())
 }
 
 /// Asks about a new item that is named like a gift card, but would be taxed and load no balance.

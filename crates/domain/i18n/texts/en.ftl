@@ -1251,6 +1251,7 @@ admin-tax-namesake = Another tax is also called { $name }, and its items stay at
 admin-ends-terms = Items that lose their minimum age, their deposit or their special tax: { $count }. For example, { $name } goes from { $old } to { $new }. To keep the old terms, correct the cell or leave the column unused.
 admin-resets-pins = People who already have a PIN, and get the one in this file: { $count }, such as { $name }. A PIN that they have chosen since stops working. To keep their PINs, leave that column unused.
 admin-loses-code = Existing items that lose a code: { $count }. For example, { $code } will no longer sell { $name }. To keep it, add it to the row. If the row means other goods, give it another number.
+admin-archives-part = Items that can no longer be sold because they contain an archived item, or are linked to one: { $count }. For example, { $name } needs { $part }. Take it off those items first, or archive them too.
 admin-unlike-neighbors = New items without the minimum age, deposit or tax that the others in their category have: { $count }. For example, { $name } would sell with { $terms }, but { $other } sells with { $usual }.
 admin-unlike-variants = In { $store }, { $name } would sell with { $terms }, but { $other } sells there with { $usual }. To make them alike, change the new variant for that store afterward.
 admin-changes-chain-items = Items from head office that get another price, tax, minimum age or deposit in this store: { $count }. For example, { $name } goes from { $old } to { $new }. Check that the file is up to date.

@@ -3533,3 +3533,27 @@ async fn head_office_is_asked_about_a_code_that_sells_other_goods_in_any_store()
         .await;
     }
 }
+
+#[tokio::test]
+async fn archiving_an_item_asks_about_the_items_that_need_it() {
+    for column in ["kit", "linked"] {
+        with_chain(1, async |run| {
+            run.start_with("7,Thing 5,3.00,").await;
+            run.publish(format!("{HEADER}\n80,Thing 6,1.00,\n81,Thing 7,1.00,"))
+                .await;
+            run.publish(format!("{HEADER},{column}\n82,Thing 8,2.00,,80"))
+                .await;
+
+            for (number, is_needed) in [(81, false), (80, true)] {
+                run.publish(format!("item_id,archived\n{number},yes")).await;
+                assert_eq!(
+                    run.questions.contains("Thing 8 needs Thing 6"),
+                    is_needed,
+                    "{column}: {}",
+                    run.questions
+                );
+            }
+        })
+        .await;
+    }
+}
