@@ -856,6 +856,7 @@ exception-name-elsewhere = Eine andere Filiale hat { $theirs } geschickt, was hi
 exception-label-taken = { $theirs } kam aus einer anderen Filiale mit der Nummer { $code }, unter der hier { $ours } verkauft wird. Verkaufen Sie den Artikel über seinen Namen, oder etikettieren Sie ihn neu.
 exception-tax-arrived = { $name } kam aus einer anderen Filiale mit deren Steuer, { $tax } ({ $rate }). Gilt hier ein anderer Satz, ändern Sie ihn unter Steuern.
 exception-arrived-untaxed = { $name } kommt aus einer anderen Filiale, die darauf keine Steuer erhebt. Fällt hier eine an, bearbeiten Sie den Artikel.
+exception-arrived-unbanned = { $name } hat ein Mindestalter, fällt aber unter kein Verkaufsverbot dieser Filiale. Sollte eines gelten, ändern Sie die Kategorie des Artikels oder das Verbot.
 exception-tax-needed = Artikel wie { $name } können nicht verkauft werden, weil dieser Filiale der Satz für die Steuer „{ $tax }“ fehlt. Geben Sie ihn unter Einstellungen › Steuern ein.
 exception-customer-erased = Kunde { $customer } wurde nach der Löschung geändert. Die Änderung wird nicht behalten. Ist es wieder ein Kunde, neu anlegen.
 exception-customer-twice = Zwei Kassen haben einen Kunden mit der Nummer { $customer } angelegt. In jedem Feld steht, was zuletzt geschrieben wurde. Prüfen, ob es eine Person ist; wenn nicht, einem eine andere Nummer geben.

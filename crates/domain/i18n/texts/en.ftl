@@ -884,6 +884,7 @@ exception-name-elsewhere = Another store has shipped { $theirs }, which counts a
 exception-label-taken = { $theirs } has come from another store with the number { $code }, which sells { $ours } here. Sell it by its name, or give it another label.
 exception-tax-arrived = { $name } has come from another store with that store’s tax, { $tax } ({ $rate }). If another rate is due here, change it under Taxes.
 exception-arrived-untaxed = { $name } has come from another store, which charges no tax on it. If one is due here, edit the item.
+exception-arrived-unbanned = { $name } has a minimum age, but none of this store’s sales bans covers it. If one should, change the item’s category or the ban.
 exception-tax-needed = Items such as { $name } cannot be sold, because this store has no rate for the tax “{ $tax }”. Enter it under Settings › Taxes.
 exception-customer-erased = Customer { $customer } was edited after being deleted. The edit was discarded. If they are a customer again, add them again.
 exception-customer-twice = Two registers added a customer with the number { $customer }. Each field has the latest value. Check whether it is one person; if not, give one of them another number.

@@ -856,6 +856,7 @@ exception-name-elsewhere = Otra tienda ha enviado { $theirs }, que aquí cuenta 
 exception-label-taken = { $theirs } llegó de otra tienda con el número { $code }, que aquí vende { $ours }. Véndalo por su nombre o póngale otra etiqueta.
 exception-tax-arrived = { $name } llegó de otra tienda con el impuesto de esa tienda, { $tax } ({ $rate }). Si aquí corresponde otro tipo, cámbielo en Impuestos.
 exception-arrived-untaxed = { $name } viene de otra tienda, que no le aplica ningún impuesto. Si aquí debe tributar, edite el artículo.
+exception-arrived-unbanned = { $name } tiene una edad mínima, pero ninguna prohibición de venta de esta tienda lo cubre. Si alguna debe cubrirlo, cambie la categoría del artículo o la prohibición.
 exception-tax-needed = No se pueden vender artículos como { $name } porque esta tienda no tiene un tipo para el impuesto «{ $tax }». Introdúzcalo en Ajustes › Impuestos.
 exception-customer-erased = El cliente { $customer } se cambió después de haberlo borrado. El cambio no se conserva. Si vuelve a ser cliente, dele de alta otra vez.
 exception-customer-twice = Dos cajas dieron de alta a un cliente con el número { $customer }. Cada campo tiene lo último que se escribió. Compruebe si es una sola persona; si no, dé otro número a una de ellas.

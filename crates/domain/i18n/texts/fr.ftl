@@ -856,6 +856,7 @@ exception-name-elsewhere = Un autre magasin a expédié { $theirs }, qui compte 
 exception-label-taken = { $theirs } vient d’un autre magasin avec le numéro { $code }, qui vend ici { $ours }. Vendez-le par son nom, ou changez son étiquette.
 exception-tax-arrived = { $name } vient d’un autre magasin avec la taxe de celui-ci, { $tax } ({ $rate }). Si un autre taux s’applique ici, modifiez-le sous Taxes.
 exception-arrived-untaxed = { $name } vient d’un autre magasin, qui n’y applique aucune taxe. Si une taxe est due ici, modifiez l’article.
+exception-arrived-unbanned = { $name } a un âge minimum, mais aucune interdiction de vente de ce magasin ne le couvre. Si l’une d’elles doit s’appliquer, modifiez la catégorie de l’article ou l’interdiction.
 exception-tax-needed = Des articles comme { $name } ne peuvent pas être vendus, car ce magasin n’a pas de taux pour la taxe « { $tax } ». Saisissez-le sous Paramètres › Taxes.
 exception-customer-erased = Le client { $customer } a été modifié après son effacement. La modification n'est pas conservée. S'il est de nouveau client, créez-le à nouveau.
 exception-customer-twice = Deux caisses ont créé un client avec le numéro { $customer }. Chaque champ contient ce qui a été écrit en dernier. Vérifiez s'il s'agit d'une seule personne ; sinon, donnez un autre numéro à l'une d'elles.

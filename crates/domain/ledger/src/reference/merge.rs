@@ -61,6 +61,15 @@ fn is_shared(code: &ItemCode, claims: &Claims) -> bool {
     claims.len() > 1 && (code.is_universal() || matches!(code, ItemCode::Plu(_)))
 }
 
+/// Returns whether an item has a minimum age, but is outside the departments that the store's sales bans cover.
+fn escapes_bans(item: &Item, settings: &Settings) -> bool {
+    let bans = &settings.not_sold;
+    let is_restricted = item.age_min.is_some() && !item.archived;
+    let has_department = bans.iter().any(|it| !it.goods.departments.is_empty());
+
+    is_restricted && has_department && bans.iter().all(|it| !it.goods.matches_item(item))
+}
+
 fn codes_revision(history: &RecordHistory) -> Revision {
     let writer = history.writer(Record::CODES, ConflictRule::HeadOffice);
     writer.map(Writer::revision).unwrap_or_default()
@@ -349,6 +358,7 @@ impl Rules<'_> {
         let mut duplicates = Vec::new();
         let mut new_items = 0;
         let mut new_taxes = BTreeSet::new();
+        let mut new_departments = BTreeSet::new();
         let mut named_taxes = BTreeSet::new();
         let mut needed_taxes = BTreeMap::new();
         let mut settings = self.view().settings();
@@ -393,6 +403,9 @@ impl Rules<'_> {
             if let (None, Record::Tax(tax)) = (&old, &new) {
                 new_taxes.insert(tax.id.clone());
             }
+            if let (None, Record::Department(department)) = (&old, &new) {
+                new_departments.insert(department.id.clone());
+            }
             if let Record::Item(item) = &new {
                 new_items += u64::from(old.is_none());
 
@@ -420,6 +433,16 @@ impl Rules<'_> {
 
                 if is_passed_on && old.is_none() {
                     notices.extend(store.describe_lost_age(item));
+                }
+
+                // The store wrote its bans for its own departments. One example is enough for each of the chain's.
+                if old.is_none()
+                    && source != ChangeSource::Store
+                    && escapes_bans(item, &settings)
+                    && (is_passed_on || new_departments.remove(&item.department))
+                {
+                    let name = &item.description;
+                    notices.push(exception::ArrivedUnbanned { name }.note());
                 }
 
                 let has_new_tax = !matches!(&old, Some(Record::Item(old)) if old.tax == item.tax);

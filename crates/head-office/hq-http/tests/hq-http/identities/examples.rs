@@ -3557,3 +3557,33 @@ async fn archiving_an_item_asks_about_the_items_that_need_it() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_store_hears_of_restricted_goods_that_arrive_outside_its_sales_bans() {
+    for (department, is_shipped) in itertools::iproduct!(["Gin", "Spirits"], [true, false]) {
+        with_chain(0, async |run| {
+            let ban = "[[not_sold]]\ngoods.departments = ['gin']\ndays = ['sun']";
+            let own = catalog::Settings::from_toml(ban).unwrap();
+            run.shops[1].edit(Edit::new("owner", vec![Record::Settings(own)]), run.now_ms);
+
+            let file = format!("{HEADER},department,age_min\n7,Thing 5,9.00,,{department},21");
+            if is_shipped {
+                run.shops[0].import(&file, run.now_ms);
+                let item = run.start_with("7,Thing 5,9.00,").await;
+                run.transfer(0, 1, item).await;
+            } else {
+                run.start_with("1,Thing 1,1.00,").await;
+                run.publish(file).await;
+            }
+            run.sync_all().await;
+
+            let told = run.shops[1].exceptions();
+            assert_eq!(
+                told.contains("sales bans covers it"),
+                department == "Spirits",
+                "{department}, {is_shipped}: {told}"
+            );
+        })
+        .await;
+    }
+}
