@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Item, ItemId, KitChoice, KitPart, SellingOptions};
+use catalog::{Item, ItemId, KitChoice, KitPart, RecordId, SellingOptions};
 use model::{KitTax, LineTax, Refusal};
 use money::{Money, Quantity, Unit};
 
@@ -20,15 +20,24 @@ use crate::{Context, Result};
 /// a kit that contains itself.
 const NESTED_PARTS_MAX: usize = 500;
 
-/// A component at any depth, with its quantity per outermost kit. `item` is `None` if it is not in the catalog.
+/// A component at any depth, with its quantity per outermost kit.
 struct NestedPart {
     part: KitPart,
-    item: Option<Item>,
+    item: Item,
 }
 
 fn invalid(kit: &Item) -> Refusal {
     let description = kit.description.clone();
     Refusal::KitInvalid { description }
+}
+
+/// Looks up a component. A kit is not sold without one, because its age limit and deposit would be unknown.
+fn component(kit: &Item, part: &KitPart, ctx: &Context<'_>) -> Result<Item> {
+    let found = ctx.reference.item(&part.item);
+    found.ok_or_else(|| Refusal::LinkedMissing {
+        description: kit.description.clone(),
+        item: part.item.number().to_owned(),
+    })
 }
 
 /// Returns the components of as much of `item` as `part` holds.
@@ -45,13 +54,12 @@ fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<Nested
     let mut found = Vec::new();
 
     while let Some(part) = queue.get(found.len()).cloned() {
-        let item = ctx.reference.item(&part.item);
-        if let Some(item) = &item {
-            queue.extend(inner_parts(item, &part));
-            // Nobody is asked for the choices of an inner kit.
-            if queue.len() > NESTED_PARTS_MAX || !item.selling.choices.is_empty() {
-                return Err(invalid(kit));
-            }
+        let item = component(kit, &part, ctx)?;
+        queue.extend(inner_parts(&item, &part));
+
+        // Nobody is asked for the choices of an inner kit.
+        if queue.len() > NESTED_PARTS_MAX || !item.selling.choices.is_empty() {
+            return Err(invalid(kit));
         }
         found.push(NestedPart { part, item });
     }
@@ -59,8 +67,7 @@ fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<Nested
     Ok(found)
 }
 
-/// Returns the fixed components of these items at every depth, as far as they are in the catalog. They
-/// inherit the lot in their kit's code.
+/// Returns the fixed components of these items at every depth. They inherit the lot in their kit's code.
 pub(crate) fn nested_parts<'a>(
     kits: impl Iterator<Item = &'a FoundItem>,
     ctx: &Context<'_>,
@@ -68,7 +75,7 @@ pub(crate) fn nested_parts<'a>(
     let mut all = Vec::new();
     for kit in kits {
         let parts = expand(&kit.item, &kit.item.selling.kit, ctx)?;
-        for item in parts.into_iter().filter_map(|part| part.item) {
+        for item in parts.into_iter().map(|part| part.item) {
             let mut part = FoundItem::from_item(item);
             part.marks.lot.clone_from(&kit.marks.lot);
             part.read_as.clone_from(&kit.read_as);
@@ -82,7 +89,7 @@ pub(crate) fn nested_parts<'a>(
 pub(crate) fn flatten(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<KitPart>> {
     let mut flat: Vec<KitPart> = Vec::new();
     for NestedPart { part, item } in expand(kit, parts, ctx)? {
-        if item.is_some_and(|item| item.selling.is_kit()) {
+        if item.selling.is_kit() {
             continue;
         }
         match flat.iter_mut().find(|known| known.item == part.item) {
@@ -104,9 +111,7 @@ pub(crate) fn deposit(item: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Resu
 
     let mut minor = 0_i64;
     for part in parts {
-        let Some(component) = ctx.reference.item(&part.item) else {
-            continue;
-        };
+        let component = component(item, part, ctx)?;
 
         let inner = deposit(
             &component,
@@ -137,7 +142,7 @@ pub(crate) fn serialized_units(
 ) -> Result<Vec<Item>> {
     let mut units = Vec::new();
     for NestedPart { part, item } in expand(kit, parts, ctx)? {
-        if let Some(item) = item.filter(|item| item.selling.ask_serial) {
+        if item.selling.ask_serial {
             let count = usize::try_from(part.milli / 1000).unwrap_or(0);
             if count > SellingOptions::PARTS_MAX - units.len() {
                 return Err(invalid(kit));
@@ -162,9 +167,7 @@ pub(crate) fn taxes(
 ) -> Result<(LineTax, Vec<KitTax>)> {
     let mut taxes: Vec<KitTax> = Vec::new();
     for part in parts {
-        let Some(component) = ctx.reference.item(&part.item) else {
-            continue;
-        };
+        let component = component(item, part, ctx)?;
         let tax = line_tax(&component, ctx)?;
         let [minor, milli] = [component.price.minor(), part.milli].map(i64::unsigned_abs);
         let weight = minor.saturating_mul(milli) / 1000;

@@ -201,3 +201,12 @@ fn components_take_the_lot_of_the_barcode_or_one_each() {
     let sold = lane.complete_sale("sell duo lot L7,L8 / sell (01)09521234543213(10)L9 / cash");
     assert_eq!(moved_lots(&sold), ["syrup L7", "milk L8", "milk L9"]);
 }
+
+#[test]
+fn a_kit_is_neither_sold_nor_received_while_a_component_is_missing() {
+    let mut lane = lane_with(&[("six", 600, &[("typo", 6)]), ("case", 2000, &[("six", 4)])]);
+
+    for command in ["scan six", "scan case", "stock receive case x 1"] {
+        assert_refused!(lane.submit(command), LinkedMissing);
+    }
+}
