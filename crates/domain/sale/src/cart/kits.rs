@@ -31,9 +31,10 @@ fn invalid(kit: &Item) -> Refusal {
     Refusal::KitInvalid { description }
 }
 
-/// Looks up a component. A kit is not sold without one, because its age limit and deposit would be unknown.
+/// Looks up a component, or the item that it was merged into. A kit is not sold without one, because its age limit and
+/// deposit would be unknown.
 fn component(kit: &Item, part: &KitPart, ctx: &Context<'_>) -> Result<Item> {
-    let found = ctx.reference.item(&part.item);
+    let found = ctx.reference.current_item(&part.item);
     found.ok_or_else(|| Refusal::LinkedMissing {
         description: kit.description.clone(),
         item: part.item.number().to_owned(),
@@ -53,8 +54,9 @@ fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<Nested
     let mut queue = parts.to_vec();
     let mut found = Vec::new();
 
-    while let Some(part) = queue.get(found.len()).cloned() {
+    while let Some(mut part) = queue.get(found.len()).cloned() {
         let item = component(kit, &part, ctx)?;
+        part.item = item.id.clone();
         queue.extend(inner_parts(&item, &part));
 
         // Nobody is asked for the choices of an inner kit.
@@ -203,9 +205,12 @@ pub(crate) fn chosen_items(
 
     for code in codes {
         let found = find_item(code.trim(), ctx)?;
-        let place = choices
-            .iter()
-            .position(|one| one.of.contains(&found.item.id));
+        let is_found = |id: &ItemId| {
+            let meant = ctx.reference.current_item(id);
+            meant.is_some_and(|it| it.id == found.item.id)
+        };
+
+        let place = choices.iter().position(|one| one.of.iter().any(is_found));
         match place {
             Some(place) if remaining[place] > 0 => remaining[place] -= 1,
             _ => {

@@ -67,7 +67,9 @@ impl Decider<'_> {
     /// themselves.
     fn deposits(&self, item: Item) -> Result<Vec<Item>> {
         let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
-        let linked: Vec<Item> = linked.filter_map(|id| self.reference.item(id)).collect();
+        let linked: Vec<Item> = linked
+            .filter_map(|id| self.reference.current_item(id))
+            .collect();
 
         let mut deposits = Vec::new();
         for item in [item].into_iter().chain(linked) {

@@ -210,3 +210,17 @@ fn a_kit_is_neither_sold_nor_received_while_a_component_is_missing() {
         assert_refused!(lane.submit(command), LinkedMissing);
     }
 }
+
+#[test]
+fn a_kit_sells_the_item_that_its_component_was_merged_into() {
+    let mut lane = lane_with(&[("old", 100, &[]), ("six", 600, &[("old", 6)])]);
+    let old = lane.item_mut("old");
+    old.archived = true;
+    old.selling.replaced_by = Some("wine".into());
+
+    lane.run("stock receive 96385074 x 100");
+    assert_refused!(lane.submit("scan six"), AgeCheck);
+
+    lane.run("open / age 21 / scan six / cash");
+    assert_eq!(stock(&lane, "wine"), Some(94_000));
+}
