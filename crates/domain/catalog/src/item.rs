@@ -243,6 +243,13 @@ impl SellingOptions {
     pub fn is_kit(&self) -> bool {
         !self.kit.is_empty() || !self.choices.is_empty()
     }
+
+    /// Returns the items that are sold with this one or as part of it: its components, choices and linked items.
+    pub fn companions(&self) -> impl Iterator<Item = &ItemId> {
+        let parts = self.kit.iter().map(|it| &it.item);
+        let choices = self.choices.iter().flat_map(|it| &it.of);
+        parts.chain(choices).chain(&self.linked)
+    }
 }
 
 /// One component of a kit.

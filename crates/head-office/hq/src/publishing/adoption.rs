@@ -84,17 +84,23 @@ fn age_with_components(item: &Item, source: &dyn Reference) -> Option<u8> {
     age_min
 }
 
-/// Returns the stores' own items that are sold with an item, as part of it or in its place.
+/// Returns the items that are sold with an item, as part of it or in its place, at any depth.
 fn companions(item: &Item, source: &ScopeState<'_>) -> Vec<Item> {
-    let how = &item.selling;
-    let parts = how.kit.iter().map(|it| &it.item);
-    let choices = how.choices.iter().flat_map(|it| &it.of);
-    let ids = parts
-        .chain(choices)
-        .chain(&how.linked)
-        .chain(item.replacement())
-        .filter(|id| id.is_from_a_store());
-    ids.filter_map(|id| source.item(id)).collect()
+    let needs =
+        |it: &Item| Vec::from_iter(it.selling.companions().chain(it.replacement()).cloned());
+
+    let mut found = Vec::new();
+    let mut waiting = needs(item);
+    let mut seen = BTreeSet::from([item.id.clone()]);
+    while let Some(id) = waiting.pop() {
+        if seen.insert(id.clone())
+            && let Some(companion) = source.item(&id)
+        {
+            waiting.extend(needs(&companion));
+            found.push(companion);
+        }
+    }
+    found
 }
 
 /// Returns the other variants of an item's product that its store sells, and that `target` does not have yet.
@@ -124,13 +130,15 @@ fn item_adoption(
     target: &ScopeState<'_>,
 ) -> Result<Vec<RecordWrite>> {
     let variants = other_variants(&item, source, target);
-    target.check()?;
 
     let mut needed = Vec::new();
     let mut adopted = Vec::new();
     for mut item in std::iter::once(item).chain(variants) {
         needed.extend(prerequisites(&mut item, source)?);
-        for mut companion in companions(&item, source) {
+        let mut companions = companions(&item, source);
+        companions.retain(|it| it.id.is_from_a_store() || !target.is_chains_item(&it.id));
+
+        for mut companion in companions {
             needed.extend(prerequisites(&mut companion, source)?);
             needed.push(Record::Item(companion));
         }
@@ -139,6 +147,8 @@ fn item_adoption(
         adopted.push(Record::Item(item));
         adopted.extend(photo);
     }
+
+    target.check()?;
 
     // One variant can be a part of another, such as a can of its six-pack.
     let mut needed = BTreeMap::from_iter(needed.into_iter().map(|it| (it.key(), it)));

@@ -3587,3 +3587,25 @@ async fn a_store_hears_of_restricted_goods_that_arrive_outside_its_sales_bans() 
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_kit_brings_its_components_at_every_depth() {
+    for is_shipped in [true, false] {
+        with_chain(1, async |run| {
+            let rows = "7,Thing 5,1.00,,\n8,Thing 6,5.00,,7 x 6\n9,Thing 7,18.00,,8 x 4";
+            run.shops[0].import(&format!("{HEADER},kit\n{rows}"), run.now_ms);
+            let can = run.start_with("7,Thing 5,1.00,").await;
+
+            let case = run.shops[0].scan("9").unwrap();
+            if is_shipped {
+                run.transfer(0, 1, case).await;
+            } else {
+                run.adopt(0, case).await;
+            }
+            run.sync_all().await;
+
+            assert!(run.shops[1].view().item(&can.id).is_some(), "{is_shipped}");
+        })
+        .await;
+    }
+}
