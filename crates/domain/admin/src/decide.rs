@@ -10,7 +10,8 @@ use catalog::{
 
 use crate::{
     Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Change, Decision, DecisionSite,
-    ItemFields, Permit, categories, employees, items, products, review, taxes, validation,
+    ItemFields, Permit, categories, companions, employees, items, products, review, taxes,
+    validation,
 };
 
 /// Decides on a request. The caller writes the change, and nothing else, in the actor's name.
@@ -53,6 +54,9 @@ fn try_decide(
     };
 
     resolve_numbers(&mut writes, is_file, state);
+    if is_file {
+        companions::resolve(&mut writes, state);
+    }
     if matches!(state.site(), DecisionSite::Lane(_)) {
         writes = RecordWrite::expand_recalls(writes, state);
     }

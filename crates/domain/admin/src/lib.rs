@@ -7,6 +7,7 @@
 mod access;
 mod categories;
 mod command;
+mod companions;
 mod decide;
 mod decision;
 mod describe;
@@ -22,6 +23,7 @@ mod validation;
 
 pub use access::{Access, AccessScope, Actor, Permit, Reach};
 pub use command::{AdminCommand, AdminRequest, EmployeeEdit, ItemFields, ItemFlag};
+pub use companions::{COMPANION_FIELDS, review_missing_companions};
 pub use decide::decide;
 pub use decision::{AdminRefusal, Change, Decision, Question};
 pub use describe::{Mention, describe, describe_with};

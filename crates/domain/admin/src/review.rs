@@ -18,7 +18,7 @@ use money::{Rate, UnitCost};
 use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
 use sale::stock_review::{KnownStock, cost_of_one, review_cost_jump, review_margin};
 
-use crate::{Actor, AdminState, Change, DecisionSite, Permit, Question};
+use crate::{Actor, AdminState, Change, DecisionSite, Permit, Question, companions};
 
 /// No country's general sales tax or VAT is higher.
 const USUAL_TAX_PERCENT_MAX: u32 = 30;
@@ -53,6 +53,7 @@ pub(crate) fn review(
     notes.extend(review_categories(&records, state));
     notes.extend(review_set_apart(&records, state));
     notes.extend(review_archived_parts(&records, state));
+    notes.extend(companions::review(&change.records, state));
     notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {

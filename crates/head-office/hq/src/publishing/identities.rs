@@ -55,6 +55,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         terms::review_neighbors_in_stores(change, state)?,
         staff::review_last_manager(change, state)?,
         terms::review_partial_adoptions(change, state)?,
+        terms::review_local_companions(change, state),
         taxes::review_untaxed_adoptions(&items, state),
         numbers::review_taken_codes(&items, state),
         numbers::review_namesakes(&items, state)?,

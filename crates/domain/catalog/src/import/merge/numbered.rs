@@ -134,11 +134,24 @@ impl Numbered<'_> {
     pub fn identify(&self, write: &mut RecordWrite) {
         let store = self.store;
         let mut product = None;
+        let mut companions = Vec::new();
         match write {
             RecordWrite::Item(id, values) => {
                 *id = self.item_id(&id.0);
                 if values.iter().any(|it| matches!(it, ItemValue::Variant(_))) {
                     product = store.item(id).and_then(|item| item.product().cloned());
+                }
+
+                let refers = |it: &ItemValue| {
+                    matches!(
+                        it,
+                        ItemValue::Kit(_) | ItemValue::Choices(_) | ItemValue::Linked(_)
+                    )
+                };
+                if values.iter().any(refers)
+                    && let Some(old) = store.item(id)
+                {
+                    companions.extend(old.selling.companions().cloned());
                 }
             }
             RecordWrite::Employee(id, _) => *id = store.employee_id(&id.0),
@@ -152,7 +165,11 @@ impl Numbered<'_> {
         }
 
         let relink = Relink {
-            item: &|number| self.item_id(&number.0),
+            // `admin` settles the others, once it knows which items the whole file creates.
+            item: &|number| {
+                let known = Some(store.item_id(&number.0)).filter(|id| companions.contains(id));
+                known.unwrap_or_else(|| self.item_id(&number.0))
+            },
             product: &|name| {
                 ProductId::resolve(&name.0, store.store_tag(), |id| {
                     Some(id) == product.as_ref()

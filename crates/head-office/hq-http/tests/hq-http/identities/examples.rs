@@ -3609,3 +3609,33 @@ async fn a_kit_brings_its_components_at_every_depth() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_stores_items_keep_their_companions_when_head_office_publishes_their_rows() {
+    let cells = [("kit", "7 x 6"), ("linked", "7"), ("choose", "2 of 7")];
+
+    for ((column, cell), has_part) in itertools::iproduct!(cells, [true, false]) {
+        with_chain(1, async |run| {
+            let part = "7,Thing 5,1.00,,";
+            let main = format!("{HEADER},{column}\n8,Thing 6,5.00,,{cell}");
+            let shop = &mut run.shops[0];
+            shop.import(&format!("{main}\n{part}"), run.now_ms);
+            shop.enroll(&run.hq, run.now_ms).await;
+            shop.sync(&run.hq, run.now_ms).await;
+
+            let file = if has_part {
+                format!("{main}\n{part}")
+            } else {
+                main
+            };
+            run.publish(file).await;
+            assert_eq!(run.questions.contains("lack item 7"), !has_part);
+            run.shops[0].sync(&run.hq, run.now_ms + 1000).await;
+
+            let shop = &run.shops[0];
+            let needed = Vec::from_iter(shop.scan("8").unwrap().selling.companions().cloned());
+            assert_eq!(needed, [shop.scan("7").unwrap().id], "{column}, {has_part}");
+        })
+        .await;
+    }
+}

@@ -53,6 +53,26 @@ pub(super) fn review_partial_adoptions(
     }))
 }
 
+/// Asks about items for several stores, including later ones, that need an item which only one of them has.
+pub(super) fn review_local_companions(change: &Change, state: &ScopeState<'_>) -> Option<Note> {
+    if state.is_one_store() {
+        return None;
+    }
+
+    let spreading = change
+        .writes
+        .iter()
+        .filter(|it| it.creates() || admin::COMPANION_FIELDS.iter().any(|field| it.states(field)));
+    let spreading = BTreeSet::from_iter(spreading.map(RecordWrite::key));
+
+    // The rules ask about the items that the scope lacks altogether.
+    admin::review_missing_companions(&change.records, &|item, id| {
+        spreading.contains(&(RecordSection::Items, item.id.0.clone()))
+            && state.item(id).is_some()
+            && !state.is_published(RecordSection::Items, &id.0)
+    })
+}
+
 /// Asks about new items that leave their tax or minimum age to the stores' own defaults, which others lack, if only
 /// because they open later.
 pub(super) fn review_uneven_defaults(
