@@ -58,6 +58,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         terms::review_local_companions(change, state),
         taxes::review_untaxed_adoptions(&items, state),
         numbers::review_taken_codes(&items, state),
+        numbers::review_recalled_numbers(change, state)?,
         numbers::review_namesakes(&items, state)?,
         numbers::review_adopted_numbers(&items, state)?,
         numbers::review_taken_numbers(&items, state)?,

@@ -3639,3 +3639,18 @@ async fn a_stores_items_keep_their_companions_when_head_office_publishes_their_r
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_recall_by_a_number_of_different_goods_is_questioned() {
+    for (other, is_asked) in [("Thing 5", false), ("Thing 6", true)] {
+        with_chain(1, async |run| {
+            run.shops[1].import(&format!("{HEADER}\n7,{other},1.00,"), run.now_ms);
+            run.start_with("7,Thing 5,3.00,").await;
+
+            run.publish("item_id,recalled_lots,reason\n7,*,glass".to_owned())
+                .await;
+            assert_eq!(run.questions.contains("for different goods"), is_asked);
+        })
+        .await;
+    }
+}

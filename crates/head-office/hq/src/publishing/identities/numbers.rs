@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::Change;
 use catalog::{
-    Item, ItemCode, PromotionSection, Record, RecordId, RecordSection, Reference, fold_text,
+    Item, ItemCode, PromotionSection, Recall, Record, RecordId, RecordSection, Reference, fold_text,
 };
 use i18n::Note;
 use itertools::Itertools;
@@ -217,6 +217,32 @@ pub(super) fn review_codes_in_stores(
         .note()
     });
     Ok(moved.into_iter().chain(kept).collect())
+}
+
+/// Asks about a recall by a number that stands for different goods in different stores.
+pub(super) fn review_recalled_numbers(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    for record in &change.records {
+        let Record::Recall(Recall { item, .. }) = record else {
+            continue;
+        };
+        if item.is_from_a_store() || state.item(item).is_some() {
+            continue;
+        }
+
+        let number = item.number();
+        let ids = state.ever_numbered(number)?.into_iter();
+        let found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
+
+        let mut pairs = found.values().array_combinations();
+        if let Some(names) = pairs.find_map(|[one, other]| clash(one, other)) {
+            let names = names.join(", ");
+            return Ok(Some(i18n::admin::RecallsNamesakes { number, names }.note()));
+        }
+    }
+    Ok(None)
 }
 
 /// Points out that an adopted item's number will keep meaning another item of the chain.
