@@ -9,8 +9,8 @@ pub(crate) mod regrouping;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    CategoryDefaults, Item, ItemFilter, ItemId, PromotionRecord, Record, RecordId, Reference,
-    Settings, StatedTerms, TaxCategory, TaxId,
+    CategoryDefaults, Item, ItemFilter, ItemId, ItemValue, PromotionRecord, Record, RecordId,
+    Reference, Settings, StatedTerms, TaxCategory, TaxId,
 };
 use i18n::{Note, admin};
 use itertools::Itertools;
@@ -443,14 +443,20 @@ fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
 
 /// Gives the chain's item the terms that it will have in the store whose item is merged into it. The store keeps those
 /// that the chain does not state.
-pub fn keep_unstated_terms(own: &Item, chains: &mut Item, states_tax: bool) {
-    chains.age_min = chains.age_min.or(own.age_min);
-    chains.deposit = chains.deposit.or(own.deposit);
-    if chains.selling.linked.is_empty() {
-        chains.selling.linked.clone_from(&own.selling.linked);
-    }
-    if !states_tax {
+pub fn keep_unstated_terms(own: &Item, chains: &mut Item, is_stated: &dyn Fn(&str) -> bool) {
+    let [tax, age, deposit, linked] = ItemValue::fields(["tax", "age_min", "deposit", "linked"]);
+
+    if !is_stated(tax) {
         chains.tax.clone_from(&own.tax);
+    }
+    if chains.age_min.is_none() && !is_stated(age) {
+        chains.age_min = own.age_min;
+    }
+    if chains.deposit.is_none() && !is_stated(deposit) {
+        chains.deposit = own.deposit;
+    }
+    if chains.selling.linked.is_empty() && !is_stated(linked) {
+        chains.selling.linked.clone_from(&own.selling.linked);
     }
 }
 

@@ -172,20 +172,26 @@ impl JoinReview {
             };
             BTreeSet::from_iter(changes.iter().filter(states).map(|it| it.record.key().1))
         };
-        let taxed = stating("tax");
+        let terms = ["tax", "age_min", "deposit", "linked"].map(|field| (field, stating(field)));
+        let is_stated = |id: &ItemId, field: &str| {
+            let mut terms = terms.iter();
+            terms.any(|(term, items)| *term == field && items.contains(&id.0))
+        };
 
         // Any other age or deposit is this store's own, which other stores lack.
-        let [aged, with_deposit] = ["age_min", "deposit"].map(stating);
         for (_, chains) in &mut review.duplicates {
-            chains.age_min.take_if(|_| !aged.contains(&chains.id.0));
+            chains
+                .age_min
+                .take_if(|_| !is_stated(&chains.id, "age_min"));
             chains
                 .deposit
-                .take_if(|_| !with_deposit.contains(&chains.id.0));
+                .take_if(|_| !is_stated(&chains.id, "deposit"));
         }
 
         let lacking = admin::terms_only_in_store(&review.duplicates);
         for (own, chains) in &mut review.duplicates {
-            admin::keep_unstated_terms(own, chains, taxed.contains(&chains.id.0));
+            let id = chains.id.clone();
+            admin::keep_unstated_terms(own, chains, &|field| is_stated(&id, field));
         }
 
         let published_tax = |id: &TaxId| {

@@ -3654,3 +3654,48 @@ async fn a_recall_by_a_number_of_different_goods_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_merge_says_which_terms_the_store_will_have_whenever_they_were_published() {
+    let histories: [&[&str]; 4] = [
+        &["item_id,description,price\n80,Thing 0,2.00"],
+        &["item_id,description,price,tax\n80,Thing 0,2.00,standard"],
+        &["item_id,description,price,age_min\n80,Thing 0,2.00,18"],
+        &[
+            "item_id,description,price,age_min\n80,Thing 0,2.00,18",
+            "item_id,age_min\n80,",
+        ],
+    ];
+
+    for history in histories {
+        with_chain(0, async |run| {
+            let [barcode, _] = BARCODES;
+            let liquor = testkit::journals::tax("t2", "Liquor", Rate::from_percent(12));
+            run.shops[0].edit(Edit::new("owner", vec![Record::Tax(liquor)]), run.now_ms);
+
+            let own = format!("{HEADER},tax,age_min\n7,Thing 0,2.00,{barcode},t2,21");
+            run.shops[0].import(&own, run.now_ms);
+            let own = run.start_with(&format!("7,Thing 0,2.00,{barcode}")).await;
+            let before = admin::describe_sale_terms(&own, &run.shops[0].view());
+
+            for file in history {
+                run.publish((*file).to_owned()).await;
+                run.sync_all().await;
+            }
+            run.publish(format!("item_id,gtin\n80,{barcode}")).await;
+            run.sync_all().await;
+
+            let shop = &run.shops[0];
+            let after = admin::describe_sale_terms(&shop.scan(barcode).unwrap(), &shop.view());
+            assert!(
+                before == after
+                    || run
+                        .questions
+                        .contains(&format!("from {before} to {after}.")),
+                "{history:?} gives {after}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}

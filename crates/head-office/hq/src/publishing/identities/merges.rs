@@ -113,8 +113,15 @@ pub(super) fn review_merges(
 
     let lacking = admin::terms_only_in_store(&merged);
     for (own, chains) in &mut merged {
-        let states_tax = taxed.contains(&(RecordSection::Items, chains.id.0.clone()));
-        if states_tax
+        // A write leaves out a blank term, and the standard tax of a known item, unless one was published before.
+        let id = chains.id.clone();
+        let writes_tax = taxed.contains(&(RecordSection::Items, id.0.clone()))
+            && (chains.tax.0 != TaxId::STANDARD
+                || state.item(&id).is_none_or(|old| old.tax != chains.tax));
+        let is_stated =
+            |field: &str| (field == "tax" && writes_tax) || state.has_published(&id, field);
+
+        if is_stated("tax")
             && chains.tax.at_home().is_some()
             && let Some(home) = state.stores.iter().find(|it| it.store.tag().owns(&own.id))
             && let Some(sent) = tax_of(&own.id, &chains.tax)
@@ -122,7 +129,7 @@ pub(super) fn review_merges(
         {
             chains.tax = charged;
         }
-        admin::keep_unstated_terms(own, chains, states_tax);
+        admin::keep_unstated_terms(own, chains, &is_stated);
     }
 
     let name = |it: &Item| format!("{} ({})", it.description, it.exact_price());
