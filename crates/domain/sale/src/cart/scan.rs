@@ -183,6 +183,11 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result {
         });
     }
 
+    check_not_recalled(found, ctx)
+}
+
+/// Refuses an item whose lot is recalled, in any reading of its code.
+pub(crate) fn check_not_recalled(found: &FoundItem, ctx: &Context<'_>) -> Result {
     let is_covered = |recall: &Recall| {
         let mut lots = found.read_as.iter().flat_map(|code| possible_lots(code));
         recall.covers_lot(found.marks.lot.as_deref())
@@ -190,7 +195,7 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result {
     };
     match ctx.reference.recalls_of(&found.item).find(is_covered) {
         Some(recall) => Err(Refusal::Recalled {
-            description: description(),
+            description: found.item.description.clone(),
             reason: recall.reason,
         }),
         None => Ok(()),

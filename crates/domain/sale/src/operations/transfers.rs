@@ -10,6 +10,8 @@ use model::{
 
 use super::costs::Costing;
 use super::stock::{find_stocked, require_lots, stocked_parts};
+use crate::cart::kits;
+use crate::cart::scan::check_not_recalled;
 use crate::input::{parse_number, parse_quantity};
 use crate::session::employees::Operator;
 use crate::{Context, Decision, Result};
@@ -202,6 +204,15 @@ fn parse_lines(
         {
             found.marks.lot = Some(parse_number(lot)?);
         }
+
+        // The recall may be this store's own, and the receiver would then sell the goods.
+        if stage == Shipped {
+            check_not_recalled(&found, ctx)?;
+            for part in kits::nested_parts([&found].into_iter(), ctx)? {
+                check_not_recalled(&part, ctx)?;
+            }
+        }
+
         let quantity = parse_quantity(quantity, found.item.sold_by)?;
         let parts = stocked_parts(found, quantity, ctx)?;
         // The sender chooses the lots.

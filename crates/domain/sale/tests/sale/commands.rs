@@ -468,3 +468,14 @@ fn a_shipment_states_the_senders_minimum_age_and_barcodes() {
         }
     }
 }
+
+#[test]
+fn recalled_goods_are_not_shipped_alone_or_in_a_kit() {
+    for code in ["soup", "bad-kit"] {
+        let mut lane = Lane::after("in 103 7391");
+        testkit::assert_refused!(
+            lane.submit(&format!("stock ship {code} x 1 north")),
+            Recalled
+        );
+    }
+}
