@@ -86,6 +86,11 @@ impl Recall {
         }
     }
 
+    /// Returns whether the recall covers nothing.
+    pub fn is_lifted(&self) -> bool {
+        !self.all_lots && self.lots.is_empty()
+    }
+
     /// Returns whether units of this lot must not be sold.
     pub fn covers_lot(&self, lot: Option<&str>) -> bool {
         self.all_lots

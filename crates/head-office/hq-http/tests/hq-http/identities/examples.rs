@@ -3699,3 +3699,21 @@ async fn a_merge_says_which_terms_the_store_will_have_whenever_they_were_publish
         .await;
     }
 }
+
+#[tokio::test]
+async fn adopting_an_item_that_its_store_has_recalled_is_questioned() {
+    for (lots, is_asked) in [(&["*"][..], true), (&["L7"], true), (&["*", ""], false)] {
+        with_chain(1, async |run| {
+            let item = run.start_with("7,Thing 5,3.00,").await;
+            for lot in lots {
+                let file = format!("item_id,recalled_lots,reason\n7,{lot},glass");
+                run.shops[0].import(&file, run.now_ms);
+                run.sync_all().await;
+            }
+
+            run.adopt(0, item).await;
+            assert_eq!(run.questions.contains("has recalled"), is_asked, "{lots:?}");
+        })
+        .await;
+    }
+}

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Change};
 use catalog::{
-    Category, CategoryDefaults, Item, ItemValue, Record, RecordId, RecordSection, RecordWrite,
-    Reference, TaxId,
+    Category, CategoryDefaults, Item, ItemId, ItemValue, Record, RecordId, RecordSection,
+    RecordWrite, Reference, TaxId,
 };
 use i18n::Note;
 use itertools::Itertools;
@@ -71,6 +71,47 @@ pub(super) fn review_local_companions(change: &Change, state: &ScopeState<'_>) -
             && state.item(id).is_some()
             && !state.is_published(RecordSection::Items, &id.0)
     })
+}
+
+/// Asks about a store's items that spread to others without that store's own recall.
+pub(super) fn review_recalled_adoptions(
+    items: &[&Item],
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    let created = change.writes.iter().filter(|it| it.creates());
+    let created = BTreeSet::from_iter(created.map(RecordWrite::key));
+    let is_home =
+        |id: &ItemId| state.is_one_store() && state.stores.iter().any(|it| it.store.tag().owns(id));
+    let is_adopted = |it: &&&Item| {
+        it.id.is_from_a_store()
+            && created.contains(&(RecordSection::Items, it.id.0.clone()))
+            && !is_home(&it.id)
+            && !state.is_chains_item(&it.id)
+            && !state.is_published(RecordSection::Recalls, &it.id.0)
+    };
+
+    let key = |item: &Item| (RecordSection::Recalls, item.id.0.clone());
+    let adopted = Vec::from_iter(items.iter().filter(is_adopted));
+    let recalls = state.in_stores(adopted.iter().map(|it| key(it)))?;
+
+    let mut recalled = adopted
+        .iter()
+        .filter_map(|it| match recalls.get(&key(it))? {
+            Record::Recall(recall) if !recall.is_lifted() => {
+                Some((&it.description, &recall.reason))
+            }
+            _ => None,
+        });
+    Ok(recalled.next().map(|(name, reason)| {
+        let count = 1 + recalled.count();
+        i18n::admin::AdoptsRecalled {
+            count,
+            name,
+            reason,
+        }
+        .note()
+    }))
 }
 
 /// Asks about new items that leave their tax or minimum age to the stores' own defaults, which others lack, if only
