@@ -116,7 +116,7 @@ fn is_removed(record: &Record) -> bool {
         Record::Employee(one) => one.left,
         Record::Department(one) => one.is_removed(),
         Record::Promotion(one) => one.is_removed(),
-        Record::Recall(one) => !one.all_lots && one.lots.is_empty(),
+        Record::Recall(one) => one.is_lifted(),
         Record::Photo(one) => one.digest.is_none(),
         _ => false,
     }

@@ -419,7 +419,7 @@ impl Record {
 
     /// Drops the reason from a recall that covers nothing, so that all lifted recalls of an item are equal.
     pub fn normalized(self) -> Record {
-        if matches!(&self, Record::Recall(it) if !it.all_lots && it.lots.is_empty()) {
+        if matches!(&self, Record::Recall(it) if it.is_lifted()) {
             return self.withdrawn();
         }
         self

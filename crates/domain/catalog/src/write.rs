@@ -89,11 +89,11 @@ impl RecordWrite {
                 let key = copy.item.clone();
                 let earlier = recalls.remove(&key);
 
-                if copy.all_lots || !copy.lots.is_empty() {
+                if copy.is_lifted() {
+                    lifted.insert(key);
+                } else {
                     let all = earlier.map(|it| it.extended(&copy));
                     recalls.insert(key, all.unwrap_or(copy));
-                } else {
-                    lifted.insert(key);
                 }
             }
         }
@@ -303,7 +303,7 @@ impl Recall {
     /// Returns this recall with the lots of a later one. A later one without lots lifts it.
     fn extended(&self, later: &Recall) -> Recall {
         let mut all = later.clone();
-        if later.all_lots || !later.lots.is_empty() {
+        if !later.is_lifted() {
             all.all_lots |= self.all_lots;
             all.lots.clone_from(&self.lots);
             all.lots.extend(
