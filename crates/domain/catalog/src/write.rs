@@ -301,7 +301,7 @@ impl RecordWrite {
 
 impl Recall {
     /// Returns this recall with the lots of a later one. A later one without lots lifts it.
-    fn extended(&self, later: &Recall) -> Recall {
+    pub fn extended(&self, later: &Recall) -> Recall {
         let mut all = later.clone();
         if !later.is_lifted() {
             all.all_lots |= self.all_lots;

@@ -27,8 +27,8 @@ use super::words::slugify;
 use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, reference, variants};
 use crate::code::INTERNAL_CHARS_MAX;
 use crate::{
-    CategoryDefaults, CustomerField, Item, ItemCode, Record, RecordWrite, Reference, Settings,
-    TaxCategory,
+    CategoryDefaults, CustomerField, Item, ItemCode, Recall, Record, RecordWrite, Reference,
+    Settings, TaxCategory,
 };
 
 pub use known_items::ImportedStock;
@@ -462,16 +462,43 @@ impl Merger {
         patch: &mut RowPatch,
         store: Store<'_>,
     ) -> Result<Vec<Record>, Problems> {
-        let named = patch.get("item_id");
-        let by_code =
-            |store: &dyn Reference| store.item_by_code(&reference::parse_code(named).ok()?);
-        match store.map(|store| store.item(&named.into()).or_else(|| by_code(store))) {
-            Some(Some(item)) => patch.set("item_id", item.id.0),
-            Some(None) => self.add_note(patch.row, row::UnknownRecall { named }.note()),
+        let named = patch.get("item_id").to_owned();
+        let mut codes = Vec::from_iter(reference::parse_code(&named).ok());
+        codes.extend(codes::readings_of_barcode(&named));
+
+        let by_number = store.and_then(|store| store.item(&named.as_str().into()));
+        if by_number.is_some() {
+            codes.clear();
+        }
+
+        let by_code = || codes.iter().find_map(|code| store?.item_by_code(code));
+        let mut keys = BTreeSet::from_iter(codes.iter().filter_map(ItemCode::recall_key));
+        match by_number.or_else(by_code) {
+            Some(item) => patch.set("item_id", item.id.0),
+            None if store.is_some() => {
+                self.add_note(patch.row, row::UnknownRecall { named }.note());
+            }
             None => {}
         }
-        let existing_record = store.and_then(|store| store.recall(&patch.get("item_id").into()));
-        reference::recall(patch, existing_record, &mut self.seen)
+
+        let item = store.and_then(|store| store.item(&patch.get("item_id").into()));
+        let existing_record = item.as_ref().and_then(|it| store?.recall(&it.id));
+        let recall = reference::recall(patch, existing_record, &mut self.seen)?;
+
+        // A store adds the barcodes of the item itself.
+        let own = item.iter().flat_map(|it| &it.codes);
+        for key in own
+            .filter_map(ItemCode::recall_key)
+            .chain([recall.item.clone()])
+        {
+            keys.remove(&key);
+        }
+
+        let copies = keys.into_iter().map(|item| Recall {
+            item,
+            ..recall.clone()
+        });
+        Ok(copies.chain([recall.clone()]).map(Record::Recall).collect())
     }
 
     fn tax_with_old_parts(

@@ -337,7 +337,7 @@ pub(super) fn recall(
     cells: &RowPatch,
     existing: Option<Recall>,
     seen: &mut SeenKeys,
-) -> Result<Vec<Record>, Problems> {
+) -> Result<Recall, Problems> {
     let field = "recalled_lots";
     let (id, reason) = both(item_number(cells), cells.text("reason"))?;
     if !cells.has_field(field) {
@@ -365,5 +365,5 @@ pub(super) fn recall(
     }
 
     seen.recalls.insert(id.to_owned(), recall.clone());
-    Ok(vec![Record::Recall(recall)])
+    Ok(recall)
 }

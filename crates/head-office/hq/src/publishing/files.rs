@@ -230,6 +230,9 @@ pub(super) fn combine(earlier: RecordWrite, later: RecordWrite) -> RecordWrite {
             }
             RecordWrite::Whole(later)
         }
+        (RecordWrite::Recall(earlier), RecordWrite::Recall(later)) => {
+            RecordWrite::Recall(earlier.extended(&later))
+        }
         (earlier, RecordWrite::Implied(_)) => earlier,
         (_, later) => later,
     }

@@ -1,6 +1,7 @@
 //! Normalizes barcodes from other systems and detects ambiguous codes.
 
 use i18n::{exception, row};
+use itertools::Itertools;
 
 use super::{Merger, RowPatch, Store};
 use crate::import::hash;
@@ -253,6 +254,24 @@ impl Merger {
             })?;
         Some(other.localize_verbatim(self.language))
     }
+}
+
+/// Returns each barcode that some digits may stand for, with or without separators, leading zeros and a check digit.
+pub(super) fn readings_of_barcode(cell: &str) -> Vec<ItemCode> {
+    let Ok(text) = barcodes_in(cell).into_iter().exactly_one() else {
+        return Vec::new();
+    };
+
+    let text = text.replace(['-', ' '], "");
+    let mut readings = Vec::from_iter(parse_isbn_10(&text));
+    if let Ok(complete) = Gtin::parse(&text) {
+        readings.push(complete);
+    } else if let (9..=13, Ok(digits)) = (text.len(), text.parse::<u64>()) {
+        let completed = format!("{digits:012}{}", Gtin::check_digit(digits));
+        readings.extend(Gtin::parse(&format!("{digits:013}")));
+        readings.extend(Gtin::parse(&completed));
+    }
+    readings.into_iter().map(ItemCode::Gtin).collect()
 }
 
 /// Returns the barcodes in a cell, without the dashes, spaces and placeholders that people and spreadsheets

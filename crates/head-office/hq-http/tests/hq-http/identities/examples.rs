@@ -3469,8 +3469,9 @@ async fn a_recall_stops_goods_that_reach_a_store_later_until_it_is_lifted() {
     let [barcode, _] = BARCODES;
     let padded = format!("{barcode:0>14}");
     let routes = ["shipment", "own item", "publication", "adoption"];
+    let names = [barcode, &padded, &barcode[..12], "4-006381 333931", "7"];
 
-    for (named, route) in itertools::iproduct!([barcode, &padded, "7"], routes) {
+    for (named, route) in itertools::iproduct!(names, routes) {
         with_chain(1, async |run| {
             let item = run.start_with(&format!("7,Thing 0,3.00,{barcode}")).await;
             run.publish(format!("item_id,recalled_lots,reason\n{named},*,glass"))
