@@ -31,6 +31,8 @@ pub(super) struct FileWrites {
     pub omissions: Vec<String>,
     /// The doubts about the rows.
     pub questions: Vec<admin::Question>,
+    /// The numbers and barcodes of the recalls that match no item.
+    unmatched: BTreeSet<String>,
     /// For each part, the key of its record or the reason why it was left out.
     pub parts: Vec<std::result::Result<RecordKey, String>>,
 }
@@ -188,6 +190,31 @@ fn only_in_stores(row: &RowPatch, staged: &Staged<'_, '_>) -> Result<Option<Stri
     }))
 }
 
+/// Returns whether one of a row's recalls names an item that was ever published, or created in a store.
+fn recalls_an_item(writes: &[RecordWrite], staged: &Staged<'_, '_>) -> Result<bool> {
+    let state = staged.state;
+
+    for (_, id) in writes.iter().map(RecordWrite::key) {
+        let key = (RecordSection::Items, id);
+        let id = ItemId::from(key.1.as_str());
+        let is_meant = |own: &ItemId| *own == id || !id.is_from_a_store();
+        let code = || ItemCode::parse(&id.0).into_iter();
+
+        if staged.item(&id).is_some()
+            || state.ever_numbered(id.number())?.iter().any(is_meant)
+            || !state
+                .published_anywhere(&[key])?
+                .values()
+                .all(Vec::is_empty)
+            || !state.holders_in_stores(code())?.is_empty()
+            || !state.published_holders(code())?.is_empty()
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 /// Returns the order in which parts are read. Later kinds may refer to earlier ones.
 fn order(part: &FilePart) -> Option<RecordSection> {
     match part {
@@ -334,6 +361,14 @@ impl FileWrites {
             }
         }
 
+        if !read.unmatched.is_empty() {
+            let question = i18n::admin::RecallUnmatched {
+                count: read.unmatched.len(),
+                names: super::identities::list(&read.unmatched),
+            };
+            read.questions.push(admin::Question(question.note()));
+        }
+
         if read.writes.keys().flatten().count() > catalog::START_TIMES_MAX {
             bail!(
                 BadPublication,
@@ -401,6 +436,12 @@ impl FileWrites {
                     let bad_cells = merger.take_bad_cells();
                     if !bad_cells.is_empty() {
                         result = Err(bad_cells.iter().join("; "));
+                    }
+
+                    let is_recall =
+                        row.kind == ImportKind::Recalls && !row.get("recalled_lots").is_empty();
+                    if is_recall && !recalls_an_item(&writes, staged)? {
+                        self.unmatched.insert(row.get("item_id").to_owned());
                     }
 
                     for write in writes {

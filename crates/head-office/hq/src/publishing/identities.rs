@@ -103,7 +103,7 @@ fn is_new_or_relabeled(item: &Item, state: &ScopeState<'_>) -> bool {
 }
 
 /// Lists the first few names, and counts the others.
-fn list(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+pub(super) fn list(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
     let mut names = names.into_iter();
     let listed = names.by_ref().take(LISTED_MAX).join(", ");
 

@@ -3718,3 +3718,24 @@ async fn adopting_an_item_that_its_store_has_recalled_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_recall_that_matches_no_item_is_questioned() {
+    let [known, unknown] = BARCODES;
+
+    with_chain(1, async |run| {
+        run.start_with(&format!("7,Thing 0,3.00,{known}")).await;
+        run.publish(format!("{HEADER}\n80,Thing 5,1.00,")).await;
+
+        for named in ["7", "80", known, &known[..12], "777123", unknown] {
+            run.publish(format!("item_id,recalled_lots,reason\n{named},*,glass"))
+                .await;
+            assert_eq!(
+                run.questions.contains("match no item"),
+                ["777123", unknown].contains(&named),
+                "{named}"
+            );
+        }
+    })
+    .await;
+}
