@@ -8,6 +8,7 @@ use catalog::{
     Item, ItemId, Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite,
     Reference, TaxId,
 };
+use itertools::Itertools;
 use ledger::{LaneId, StoreId};
 use model::{Receipt, StockTransfer};
 use money::UnitCost;
@@ -313,11 +314,23 @@ fn give_up_taken_codes(item: &mut Item, receiver: &ScopeState<'_>) {
     let Some(holder) = item.codes.iter().find_map(|it| receiver.item_by_code(it)) else {
         return;
     };
-    item.codes.retain(|it| receiver.item_by_code(it).is_none());
+    let taken = item
+        .codes
+        .extract_if(.., |it| receiver.item_by_code(it).is_some());
+    let barcodes = taken
+        .filter_map(|it| Some(format!("{:0>14}", it.recall_key()?.0)))
+        .collect_vec();
 
     let own = item.selling.attributes.iter();
     let mut all = BTreeMap::from_iter(own.map(|(name, value)| (name.clone(), value.clone())));
     all.insert(ledger::CODE_HOLDER_ATTRIBUTE.to_owned(), holder.id.0);
+
+    // A recall of those barcodes must still stop these goods.
+    if !barcodes.is_empty() {
+        let name = Item::CEDED_BARCODES_ATTRIBUTE.to_owned();
+        let earlier = all.remove(&name);
+        all.insert(name, earlier.into_iter().chain(barcodes).join(","));
+    }
     item.selling.attributes = all.into();
 }
 

@@ -3739,3 +3739,36 @@ async fn a_recall_that_matches_no_item_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_recall_stops_shipped_goods_that_have_left_their_code_to_the_receivers() {
+    // The second barcode is also a valid card number.
+    for code in [BARCODES[0], "4006381333023", "4046"] {
+        with_chain(1, async |run| {
+            let own = format!("{HEADER}\n8,Thing 0 leeks,30.00,{code}");
+            run.shops[1].import(&own, run.now_ms);
+            let item = run
+                .start_with(&format!("7,Thing 0 plums,1.00,{code}"))
+                .await;
+
+            for (from, to) in [(0, 1), (1, 2)] {
+                run.transfer(from, to, item.clone()).await;
+                run.sync_all().await;
+            }
+            assert_eq!(run.shops[1].view().item(&item.id).unwrap().codes, []);
+
+            for (lots, is_recalled) in [("*", true), ("", false)] {
+                run.publish(format!("item_id,recalled_lots,reason\n{code},{lots},glass"))
+                    .await;
+                run.sync_all().await;
+
+                for shop in &run.shops {
+                    let store: &dyn Reference = &shop.view();
+                    let recalls = store.recalls_of(&store.item(&item.id).unwrap()).count();
+                    assert_eq!(recalls > 0, is_recalled, "{code}");
+                }
+            }
+        })
+        .await;
+    }
+}

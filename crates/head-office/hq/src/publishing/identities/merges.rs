@@ -311,6 +311,19 @@ pub(in crate::publishing) fn other_names(
     let mut meant = vec![item.clone()];
     if !item.is_from_a_store() && state.item(item).is_none() {
         meant.extend(state.ever_numbered(item.number())?);
+
+        // A shipped item may have left its PLU code to one of the receiver's.
+        if let Ok(plu) = ItemCode::parse_plu(&item.0) {
+            let holders = state.holders_in_stores([plu.clone()].into_iter())?;
+            let keys = holders.into_values().flatten().map(|id| (section, id.0));
+            for record in state.in_stores(keys)?.into_values() {
+                if let Record::Item(own) = record
+                    && own.codes.contains(&plu)
+                {
+                    meant.push(own.id);
+                }
+            }
+        }
     }
     meant.retain(ItemId::is_from_a_store);
 
@@ -319,6 +332,7 @@ pub(in crate::publishing) fn other_names(
         if let Record::Item(own) = record {
             names.extend(own.codes.iter().filter_map(ItemCode::recall_key));
             names.extend(state.copies_of(&own.id)?);
+            names.insert(own.id);
         }
     }
 
