@@ -117,11 +117,16 @@ fn other_variants(item: &Item, source: &ScopeState<'_>, target: &ScopeState<'_>)
         }
     });
 
-    let is_own = |id: &ItemId| source.sample.is_some_and(|store| store.tag().owns(id));
-    let is_adopted =
-        |id: &ItemId| target.is_chains_item(id) && target.has_published(id, Record::CODES);
-    variants.retain(|it| is_own(&it.id) && !is_adopted(&it.id));
+    variants.retain(|it| is_adoptable(&it.id, source, target));
     variants
+}
+
+/// Returns whether `source` has created an item, and `target` does not have it in full yet.
+fn is_adoptable(id: &ItemId, source: &ScopeState<'_>, target: &ScopeState<'_>) -> bool {
+    let is_own = source.sample.is_some_and(|store| store.tag().owns(id));
+    let is_adopted = target.is_chains_item(id) && target.has_published(id, Record::CODES);
+
+    is_own && !is_adopted
 }
 
 /// Returns the writes that adopt an item with the rest of its product, and with whatever they need.
@@ -141,7 +146,13 @@ fn item_adoption(
 
         for mut companion in companions {
             needed.extend(prerequisites(&mut companion, source)?);
-            needed.push(Record::Item(companion));
+
+            // Stores merge only the chain's items, and later changes reach only those.
+            if !companion.archived && is_adoptable(&companion.id, source, target) {
+                adopted.push(Record::Item(companion));
+            } else {
+                needed.push(Record::Item(companion));
+            }
         }
 
         let photo = source.find(RecordSection::Photos, &item.id.0);
@@ -160,7 +171,8 @@ fn item_adoption(
     let implied = needed
         .into_values()
         .map(|it| RecordWrite::Implied(Box::new(it)));
-    let adopted = adopted.into_iter().map(RecordWrite::from);
+    let adopted = BTreeMap::from_iter(adopted.into_iter().map(|it| (it.key(), it)));
+    let adopted = adopted.into_values().map(RecordWrite::from);
     Ok(implied.chain(adopted).collect())
 }
 

@@ -67,7 +67,17 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         staff::review_second_records(change, state)?,
         staff::review_doubled_staff(&change.records, state)?,
     ];
-    let merges = merges::review_merges(&items, change, state)?;
+
+    // An item that only comes along with another replaces nothing.
+    let implied = change
+        .writes
+        .iter()
+        .filter(|it| matches!(it, RecordWrite::Implied(_)));
+    let implied = BTreeSet::from_iter(implied.map(RecordWrite::key));
+    let mut stated = items.clone();
+    stated.retain(|it| !implied.contains(&(RecordSection::Items, it.id.0.clone())));
+
+    let merges = merges::review_merges(&stated, change, state)?;
     Ok(merges
         .into_iter()
         .chain(numbers::review_codes_in_stores(&items, change, state)?)

@@ -3772,3 +3772,31 @@ async fn a_recall_stops_shipped_goods_that_have_left_their_code_to_the_receivers
         .await;
     }
 }
+
+#[tokio::test]
+async fn the_items_that_an_adopted_one_needs_are_merged_and_follow_the_chain() {
+    for (column, cell) in [("kit", "7 x 4"), ("linked", "7"), ("choose", "2 of 7")] {
+        with_chain(1, async |run| {
+            let [barcode, _] = BARCODES;
+            let part = format!("7,Thing 0,1.00,{barcode}");
+            let file = format!("{HEADER},{column}\n{part},\n8,Thing 6,4.00,,{cell}");
+            run.shops[0].import(&file, run.now_ms);
+            run.shops[1].import(&format!("{HEADER}\n21,Thing 0,1.10,{barcode}"), run.now_ms);
+            run.start_with(&part).await;
+
+            let main = run.shops[0].scan("8").unwrap();
+            run.adopt(0, main).await;
+            assert!(run.questions.contains("becomes"), "{}", run.questions);
+            run.sync_all().await;
+
+            run.publish(format!("gtin,price\n{barcode},1.25")).await;
+            run.sync_all().await;
+            assert_eq!(
+                [0, 1, 2].map(|shop| run.price_in(shop, barcode)),
+                [Some(125); 3],
+                "{column}"
+            );
+        })
+        .await;
+    }
+}
