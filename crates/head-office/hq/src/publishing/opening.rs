@@ -64,6 +64,26 @@ fn review_missing_taxes(items: &[Item], published: &ScopeState<'_>) -> Option<i1
     Some(warning.note())
 }
 
+/// Points out the taxes that adopted items have brought from their stores, at the rates that those had then.
+fn review_inherited_taxes(items: &[Item], published: &ScopeState<'_>) -> Vec<i18n::Note> {
+    let mut by_tax = BTreeMap::<_, Vec<_>>::new();
+    for item in items.iter().filter(|it| it.tax.at_home().is_some()) {
+        by_tax.entry(&item.tax).or_default().push(&item.description);
+    }
+
+    let warnings = by_tax.into_iter().filter_map(|(id, names)| {
+        let tax = published.tax(id)?;
+        let warning = i18n::admin::NewStoreInheritsTax {
+            tax: format!("{} ({})", tax.name, tax.rate),
+            count: names.len(),
+            name: names[0],
+            id,
+        };
+        Some(warning.note())
+    });
+    warnings.take(KINDS_MAX).collect()
+}
+
 fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     let published = ScopeState::of_new_store(tx, region, now_ms)?;
     let mut items = Vec::new();
@@ -77,6 +97,7 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     }
 
     let untaxable = review_missing_taxes(&items, &published);
+    let inherited = review_inherited_taxes(&items, &published);
 
     // The law is most likely to be the same in the store's own region.
     let mut stores = ScopeStore::in_scope(tx, &PublishScope::Chain)?;
@@ -117,7 +138,9 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
         let count = notes.split_off(KINDS_MAX).len();
         notes.push(i18n::admin::MoreQuestions { count }.note());
     }
-    Ok(untaxable.into_iter().chain(notes).map(Question).collect())
+
+    let all = untaxable.into_iter().chain(inherited).chain(notes);
+    Ok(all.map(Question).collect())
 }
 
 impl HeadOffice {

@@ -29,8 +29,8 @@ pub struct JoinReview {
     merge_effects: Vec<Note>,
     namesakes: Vec<Note>,
     added_items: usize,
-    /// An item for each tax that the store would lack.
-    untaxable: Vec<Note>,
+    /// An item for each tax whose rate head office has not chosen, or that the store would lack.
+    unsettled_taxes: Vec<Note>,
     /// The store's taxes and the chain's other versions of them.
     taxes: Vec<(TaxCategory, TaxCategory)>,
     /// The tax that the chain's items get, if the store has no standard one.
@@ -223,11 +223,19 @@ impl JoinReview {
         );
 
         for (tax, name) in &named_taxes {
-            if !tax.is_untaxed() && tax_of(tax).is_none() {
-                review
-                    .untaxable
-                    .push(enroll::TaxLacking { name, tax }.note());
-            }
+            // Such a tax is another store's, or is this store's own with an id that may mean something else.
+            let is_unchosen = tax.at_home().is_some() || published_tax(tax).is_none();
+
+            let note = match tax_of(tax) {
+                _ if tax.is_untaxed() => continue,
+                None => enroll::TaxLacking { name, tax }.note(),
+                Some(charged) if is_unchosen && tax.0 != TaxId::STANDARD => {
+                    let tax = format!("{} ({})", charged.name, charged.rate);
+                    enroll::TaxCharged { name, tax }.note()
+                }
+                Some(_) => continue,
+            };
+            review.unsettled_taxes.push(note);
         }
 
         let pairs = review.duplicates.iter();
@@ -370,7 +378,7 @@ impl JoinReview {
             );
         }
         notes.extend(self.merge_effects.iter().cloned());
-        notes.extend(self.untaxable.iter().take(NAMES_MAX).cloned());
+        notes.extend(self.unsettled_taxes.iter().take(NAMES_MAX).cloned());
 
         if !self.namesakes.is_empty() {
             notes.push(

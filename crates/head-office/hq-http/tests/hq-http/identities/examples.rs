@@ -3800,3 +3800,40 @@ async fn the_items_that_an_adopted_one_needs_are_merged_and_follow_the_chain() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_later_store_is_told_each_tax_that_head_office_has_not_chosen_for_it() {
+    for (is_adopted, charged) in [(true, "Liquor (12%)"), (false, "Meals (11%)")] {
+        with_chain(0, async |run| {
+            for (shop, name, percent) in [(0, "Meals", 11), (1, "Liquor", 12)] {
+                let tax = testkit::journals::tax("t2", name, Rate::from_percent(percent));
+                run.shops[shop].edit(Edit::new("owner", vec![Record::Tax(tax)]), run.now_ms);
+            }
+
+            let file = format!("{HEADER},tax\n7,Thing 5,9.00,,t2");
+            let older = &mut run.shops[1];
+            older.import(&file, run.now_ms);
+            older.enroll(&run.hq, run.now_ms).await;
+            older.sync(&run.hq, run.now_ms).await;
+
+            if is_adopted {
+                let item = older.items().remove(0);
+                run.adopt(1, item).await;
+            } else {
+                run.publish(format!("{HEADER},tax\n80,Thing 6,9.00,,t2"))
+                    .await;
+            }
+            run.now_ms += 1000;
+
+            let warnings = run.review_of_new_store().await;
+            assert_eq!(warnings.contains(charged), is_adopted, "{warnings}");
+
+            let review = run.review_of_joining().await;
+            assert!(
+                review.contains(&format!("with the tax {charged}")),
+                "{review}"
+            );
+        })
+        .await;
+    }
+}
