@@ -20,6 +20,7 @@ mod plan;
 mod records;
 mod rows;
 mod scopes;
+mod sent_taxes;
 mod slots;
 mod state;
 mod views;

@@ -341,6 +341,25 @@ impl StoreView<'_> {
         namesake.into_iter().chain(tax).collect()
     }
 
+    /// Points out a new rate of another store's tax, if this store charges it.
+    pub(super) fn describe_foreign_rate(
+        &self,
+        old: &TaxCategory,
+        new: &TaxCategory,
+    ) -> Result<Option<Note>> {
+        if new.id.at_home().is_none() || new.rate == old.rate {
+            return Ok(None);
+        }
+
+        let note = exception::ForeignRateChanged {
+            tax: &new.name,
+            old: old.rate,
+            new: new.rate,
+        };
+        let is_charged = new.own_version(&self.list_rows(Table::Tax)?).is_none();
+        Ok(is_charged.then(|| note.note()))
+    }
+
     /// Returns whether this store would charge a tax on a new item of its own in this item's category.
     pub(super) fn would_tax(&self, item: &Item) -> bool {
         let default = self.settings().defaults_of(&item.category()).tax;

@@ -400,6 +400,11 @@ impl Rules<'_> {
                 notices.push(exception::PinOnlyHere { name: &new.name }.note());
             }
 
+            if let (Some(Record::Tax(old)), Record::Tax(new), Some(_)) =
+                (&old, &new, &change.published)
+            {
+                notices.extend(store.describe_foreign_rate(old, new)?);
+            }
             if let (None, Record::Tax(tax)) = (&old, &new) {
                 new_taxes.insert(tax.id.clone());
             }

@@ -1,5 +1,7 @@
 //! The routes for publishing reference data, and those from which stores download it.
 
+use std::time::Duration;
+
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Path, Query, Request};
@@ -25,6 +27,7 @@ use super::{
 
 /// The number of records in each chunk of a [`PublicationUpload`].
 const UPLOAD_CHUNK_RECORDS: usize = 4096;
+const SENT_TAXES_INTERVAL: Duration = Duration::from_secs(15);
 /// The memory that the records of one upload may need. This allows for about a million cells.
 const UPLOAD_UNPACKED_BYTES_MAX: usize = 192 * 1024 * 1024;
 const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
@@ -32,6 +35,12 @@ const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 pub(crate) fn routes(routes: &mut Routes) {
     use admin::Access;
     use admin::Permit::{Catalog, Edit, EditCustomers, Promotions};
+
+    routes.every(
+        "update sent taxes",
+        SENT_TAXES_INTERVAL,
+        |state| async move { state.hq.update_sent_taxes(now_ms()).await },
+    );
 
     routes.lane("/v1/stores/{store}/publications", get(next_publication));
     routes.lane("/v1/stores/{store}/chunks/{hash}", get(chunk));

@@ -5,6 +5,7 @@
 //! to change the number of sequences, and `LANEMESH_SEED` to choose the first.
 
 mod examples;
+mod sent_taxes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::AssertUnwindSafe;
@@ -262,6 +263,7 @@ impl Shop {
         .await
         .unwrap();
         self.uploaded = self.journal.committed.len();
+        hq.update_sent_taxes(now_ms).await.unwrap();
 
         for (id, thing) in &self.shipments {
             assert_eq!(

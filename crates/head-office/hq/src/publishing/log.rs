@@ -26,7 +26,7 @@ pub enum PublicationPurpose {
     /// It restores the values that an earlier publication replaced.
     Withdrawal { of: u64 },
     /// It sends current values to a store that changed its region, or that missed them because head office
-    /// was restored from a backup.
+    /// was restored from a backup. It also passes on a store's new rate for a tax that others have from it.
     CatchUp,
     /// It sends a store the items of a transfer or a return that only another store has.
     Arrival,

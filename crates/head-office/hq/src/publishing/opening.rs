@@ -64,7 +64,7 @@ fn review_missing_taxes(items: &[Item], published: &ScopeState<'_>) -> Option<i1
     Some(warning.note())
 }
 
-/// Points out the taxes that adopted items have brought from their stores, at the rates that those had then.
+/// Points out the taxes that adopted items have brought from their stores.
 fn review_inherited_taxes(items: &[Item], published: &ScopeState<'_>) -> Vec<i18n::Note> {
     let mut by_tax = BTreeMap::<_, Vec<_>>::new();
     for item in items.iter().filter(|it| it.tax.at_home().is_some()) {

@@ -142,6 +142,13 @@ fn add_group(
                     let stock = missing_stock(item, milli, cost, &store)?;
                     complete.extend(stock.map(|it| (it, [Record::WHOLE.into()].into())));
                 }
+                Record::Tax(tax)
+                    if let Some(Record::Tax(old)) = &before
+                        && taxes.follows_another_store(&tax.id) =>
+                {
+                    let current = Record::Tax(old.with_rates_of(&tax));
+                    implied.push((current, [Record::WHOLE.into()].into()));
+                }
                 Record::Tax(tax) if taxes.has_counterpart(&tax) => {}
                 other if before.is_none() => implied.push((other, [Record::WHOLE.into()].into())),
                 _ => {}
@@ -293,6 +300,8 @@ pub(super) fn usual_tax(store: &StoreView<'_>) -> Result<Option<TaxCategory>, Ta
 /// The store's taxes, for translating the ids by which head office names them.
 struct OwnTaxes {
     all: Vec<TaxCategory>,
+    /// The taxes whose rates the store has chosen itself.
+    chosen: Vec<TaxCategory>,
     usual: Option<TaxId>,
     /// The store's mark in the ids of its taxes. See [`TaxId::of_store`].
     mark: String,
@@ -302,9 +311,15 @@ impl OwnTaxes {
     fn read(store: &StoreView<'_>) -> Result<OwnTaxes, TableError> {
         Ok(OwnTaxes {
             all: store.taxes()?,
+            chosen: store.general_tax_candidates()?,
             usual: usual_tax(store)?.map(|it| it.id),
             mark: store.store()?.map(|it| it.store.mark()).unwrap_or_default(),
         })
+    }
+
+    /// Returns whether a tax has come with another store's item, and this store has not changed it.
+    fn follows_another_store(&self, id: &TaxId) -> bool {
+        id.at_home().is_some() && self.chosen.iter().all(|own| own.id != *id)
     }
 
     /// Returns whether the store has its own version of a tax that came with an item, and so does not need that one.

@@ -362,6 +362,15 @@ impl TaxCategory {
         }
     }
 
+    /// Returns this tax with the rates of another. The name stays, because it ties a tax to a store's own version.
+    #[must_use]
+    pub fn with_rates_of(&self, other: &TaxCategory) -> TaxCategory {
+        TaxCategory {
+            name: self.name.clone(),
+            ..other.with_id(&self.id)
+        }
+    }
+
     /// Returns whether two taxes with one id are for different goods. One tax may have another rate in each store.
     pub fn is_other_tax(&self, other: &TaxCategory) -> bool {
         self.rate != other.rate && crate::fold_text(&self.name) != crate::fold_text(&other.name)

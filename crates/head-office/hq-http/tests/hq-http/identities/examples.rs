@@ -6,7 +6,7 @@ const HEADER: &str = "item_id,description,price,gtin";
 
 impl Run {
     /// Lets a store create an item, enrolls all stores, and returns the item.
-    async fn start_with(&mut self, row: &str) -> Item {
+    pub(super) async fn start_with(&mut self, row: &str) -> Item {
         self.shops[0].import(&format!("{HEADER}\n{row}"), self.now_ms);
         for shop in &mut self.shops {
             shop.enroll(&self.hq, self.now_ms).await;
@@ -15,7 +15,7 @@ impl Run {
         self.shops[0].items().remove(0)
     }
 
-    async fn sync_all(&mut self) {
+    pub(super) async fn sync_all(&mut self) {
         self.now_ms += 60_000;
         for shop in &mut self.shops {
             shop.sync(&self.hq, self.now_ms).await;
