@@ -28,6 +28,7 @@ pub(crate) const CODE_FIELDS: &[&str] = &[
     "item",
     "linked",
     "replaced_by",
+    "ceded_codes",
     "choices",
     "customer",
     "serial",

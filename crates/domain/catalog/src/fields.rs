@@ -135,6 +135,7 @@ values! {
         Subcategory(Option<String>) "subcategory" = selling.subcategory;
         NetQuantity(Option<crate::NetQuantity>) "net_quantity" = selling.net_quantity;
         ReplacedBy(Option<ItemId>) "replaced_by" = selling.replaced_by;
+        CededCodes(Vec<ItemCode>) "ceded_codes" = selling.ceded_codes;
     } and parts {
         // A store decides what EBT may pay for, whatever attributes head office gives the item for its promotions.
         Ebt(Option<String>) "ebt_eligible" = ebt_attribute, set_ebt_attribute;

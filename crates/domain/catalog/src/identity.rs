@@ -325,20 +325,10 @@ impl ItemCode {
 }
 
 impl Item {
-    /// The attribute of a shipped item with the barcodes that it has left to the receiver's items, separated by commas.
-    /// Each has 14 digits, because 13 can look like a card number.
-    pub const CEDED_BARCODES_ATTRIBUTE: &str = "ceded_barcodes";
-
     /// Returns the keys under which a recall of these goods may be stored.
     fn recall_keys(&self) -> impl Iterator<Item = ItemId> {
-        let barcodes = self.codes.iter().filter_map(ItemCode::recall_key);
-        let ceded = self.selling.attributes.get(Item::CEDED_BARCODES_ATTRIBUTE);
-        let ceded = ceded.into_iter().flat_map(|it| it.split(','));
-        let ceded = ceded.filter_map(|it| ItemCode::parse(it).ok()?.recall_key());
-
-        std::iter::once(self.id.clone())
-            .chain(barcodes)
-            .chain(ceded)
+        let codes = self.codes.iter().chain(&self.selling.ceded_codes);
+        std::iter::once(self.id.clone()).chain(codes.filter_map(ItemCode::recall_key))
     }
 
     /// Returns the item that is sold in this one's place. Restoring this item ends that.

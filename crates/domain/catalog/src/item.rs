@@ -229,6 +229,9 @@ pub struct SellingOptions {
     /// The chain's item that a store's own was merged into. See [`Item::replacement`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<ItemId>,
+    /// The codes on a shipped item's labels that sell other items in the store that has received it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ceded_codes: Vec<ItemCode>,
 }
 
 impl SellingOptions {

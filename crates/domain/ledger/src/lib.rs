@@ -68,7 +68,7 @@ pub use reference::change_log::{AccessChange, AccessGrant, LoggedChangeSet};
 pub use reference::change_set::{
     ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions, missing_record,
 };
-pub use reference::duplicates::{CODE_HOLDER_ATTRIBUTE, Counterpart};
+pub use reference::duplicates::Counterpart;
 pub use reference::publish::{PUBLICATIONS_KEPT, PublishedFields, StagedPublication};
 pub use reference::slots::PRICES_KEPT;
 pub use reference::undo::{FormOrigin, ReplacedRecord, UndoableChange};

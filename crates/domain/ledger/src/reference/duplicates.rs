@@ -28,9 +28,6 @@ pub(super) const SHARED_CODE_PREFIX: &[u8] = b"shared-code/";
 /// Starts the key of each number under which several items are the same goods.
 const COPY_PREFIX: &[u8] = b"copied-item/";
 
-/// The attribute of another store's item whose barcode or PLU code was left to an item here. It holds that item's id.
-pub const CODE_HOLDER_ATTRIBUTE: &str = "code_holder";
-
 /// An item of the store's own that an item of the chain meets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Counterpart {
@@ -312,8 +309,8 @@ impl StoreView<'_> {
     /// that came with it.
     pub(super) fn describe_arrival(&self, item: &Item, new_tax: Option<TaxCategory>) -> Vec<Note> {
         let by_code = || {
-            let own = self.item(&item.selling.attributes.get(CODE_HOLDER_ATTRIBUTE)?.into())?;
-            Some((own.codes.iter().map(ItemCode::to_printed).join(" / "), own))
+            let mut ceded = item.selling.ceded_codes.iter();
+            ceded.find_map(|code| Some((code.to_printed(), self.item_by_code(code)?)))
         };
         let by_number = || {
             let number = item.id.number();

@@ -174,6 +174,7 @@ pub fn records() -> Vec<Record> {
         subcategory: Some("Deli > Pork".to_owned()),
         net_quantity: catalog::NetQuantity::parse("200 g"),
         replaced_by: Some("6".into()),
+        ceded_codes: vec![catalog::ItemCode::Plu(4046)],
         floor: Some(usd(90)),
         gift_card: true,
         attributes: Attributes::parse("organic=yes").unwrap(),

@@ -8,7 +8,6 @@ use catalog::{
     Item, ItemId, Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite,
     Reference, TaxId,
 };
-use itertools::Itertools;
 use ledger::{LaneId, StoreId};
 use model::{Receipt, StockTransfer};
 use money::UnitCost;
@@ -321,29 +320,12 @@ fn can_join(shipped: &Item, own: &Item) -> bool {
     own.is_same_goods(shipped) && (lower == 0 || one.max(other) * 100 <= lower * (100 + percent))
 }
 
-/// Leaves each code of a shipped item to the receiver's item that has it. The receiver learns of that from an attribute.
+/// Leaves each code of a shipped item to the receiver's item that has it.
 fn give_up_taken_codes(item: &mut Item, receiver: &ScopeState<'_>) {
-    let Some(holder) = item.codes.iter().find_map(|it| receiver.item_by_code(it)) else {
-        return;
-    };
-    let taken = item
-        .codes
-        .extract_if(.., |it| receiver.item_by_code(it).is_some());
-    let barcodes = taken
-        .filter_map(|it| Some(format!("{:0>14}", it.recall_key()?.0)))
-        .collect_vec();
-
-    let own = item.selling.attributes.iter();
-    let mut all = BTreeMap::from_iter(own.map(|(name, value)| (name.clone(), value.clone())));
-    all.insert(ledger::CODE_HOLDER_ATTRIBUTE.to_owned(), holder.id.0);
-
-    // A recall of those barcodes must still stop these goods.
-    if !barcodes.is_empty() {
-        let name = Item::CEDED_BARCODES_ATTRIBUTE.to_owned();
-        let earlier = all.remove(&name);
-        all.insert(name, earlier.into_iter().chain(barcodes).join(","));
-    }
-    item.selling.attributes = all.into();
+    let is_taken = |code: &mut catalog::ItemCode| receiver.item_by_code(code).is_some();
+    item.selling
+        .ceded_codes
+        .extend(item.codes.extract_if(.., is_taken));
 }
 
 /// Returns the sender's own items that the receiver lacks, with whatever they need.

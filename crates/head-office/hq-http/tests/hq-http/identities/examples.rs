@@ -3757,6 +3757,9 @@ async fn a_recall_stops_shipped_goods_that_have_left_their_code_to_the_receivers
             }
             assert_eq!(run.shops[1].view().item(&item.id).unwrap().codes, []);
 
+            let cleared = format!("item_id,attributes\n{},", item.id.exact_code());
+            run.shops[1].import(&cleared, run.now_ms);
+
             for (lots, is_recalled) in [("*", true), ("", false)] {
                 run.publish(format!("item_id,recalled_lots,reason\n{code},{lots},glass"))
                     .await;
