@@ -279,6 +279,29 @@ fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> R
     Ok(records)
 }
 
+/// Returns the sender's recall of some of an item's lots, unless the receiver was sent those. A shipment need not state
+/// its lots, so it may hold one of them.
+fn missing_recall(
+    item: &ItemId,
+    sender: &ScopeState<'_>,
+    receiver: &ScopeState<'_>,
+) -> Result<Option<Record>> {
+    let Some(Record::Recall(mut recall)) = sender.find(RecordSection::Recalls, &item.0) else {
+        return Ok(None);
+    };
+
+    let key = indexable_key((RecordSection::Recalls, item.0.clone()));
+    for earlier in receiver.slots(&key)?.published {
+        if let RecordWrite::Recall(sent) = earlier.record {
+            recall.lots.retain(|lot| !sent.lots.contains(lot));
+        }
+    }
+
+    // Goods that are recalled as a whole cannot be shipped, so the sender has stopped only those that it has kept.
+    recall.all_lots = false;
+    Ok((!recall.is_lifted()).then_some(Record::Recall(recall)))
+}
+
 /// Returns whether both items state a net quantity or a brand, and disagree about it.
 fn has_other_size_or_brand(one: &Item, other: &Item) -> bool {
     let sizes = [one, other].map(|it| it.selling.net_quantity.as_ref());
@@ -348,7 +371,10 @@ fn missing_records(
     let linked = shipped.iter().flat_map(|it| companions(it, &sender));
 
     let mut records = Vec::new();
+    let mut recalls = Vec::new();
     for mut item in linked.chain(shipped.iter().cloned()) {
+        recalls.extend(missing_recall(&item.id, &sender, &receiver)?);
+
         // Only the receiver itself can create an item with its tag.
         let is_foreign = sender.is_left_to_stores(&item.id) && !arrival.to.tag().owns(&item.id);
         if !is_foreign || receiver.item(&item.id).is_some() {
@@ -380,6 +406,7 @@ fn missing_records(
     }
     records.retain(|record| receiver.find(record.key().0, &record.key().1).is_none());
     records.extend(missing_stock(tx, arrival, &receiver)?);
+    records.append(&mut recalls);
 
     sender.check()?;
     receiver.check()?;
@@ -405,7 +432,10 @@ fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
             layer: Layer::Chain,
             ..lock.stamp(now_ms)
         },
-        record: RecordWrite::Implied(Box::new(record.clone())),
+        record: match record.clone() {
+            Record::Recall(recall) => RecordWrite::Recall(recall),
+            other => RecordWrite::Implied(Box::new(other)),
+        },
     }));
     slots::save(tx, &writes, &Standing::new())?;
 

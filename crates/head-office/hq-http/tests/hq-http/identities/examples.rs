@@ -3840,3 +3840,44 @@ async fn a_later_store_is_told_each_tax_that_head_office_has_not_chosen_for_it()
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_stores_recall_of_a_lot_travels_with_its_shipments() {
+    for number in ["7", "80"] {
+        with_chain(1, async |run| {
+            run.start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+                .await;
+            run.publish(format!("{HEADER}\n80,Thing 5,1.00,")).await;
+            run.sync_all().await;
+
+            let recall = |lots| format!("item_id,recalled_lots,reason\n{number},{lots},glass");
+            let is_recalled = |shop: &Shop, lot| {
+                let store: &dyn Reference = &shop.view();
+                let item = shop.scan(number).unwrap();
+                store.recalls_of(&item).any(|it| it.covers_lot(Some(lot)))
+            };
+            let item = run.shops[0].scan(number).unwrap();
+
+            run.shops[0].import(&recall("L7"), run.now_ms);
+            run.sync_all().await;
+            run.transfer(0, 1, item.clone()).await;
+            run.sync_all().await;
+            assert_eq!(
+                ["L7", "L8"].map(|lot| is_recalled(&run.shops[1], lot)),
+                [true, false]
+            );
+
+            // The receiver can lift it for good.
+            let lifted = vec![RecordWrite::Recall(catalog::Recall::lifted(
+                item.id.clone(),
+            ))];
+            let lifted = RecordWrite::expand_recalls(lifted, &run.shops[1].view());
+            run.shops[1].write(lifted, run.now_ms);
+            run.sync_all().await;
+            run.transfer(0, 1, item).await;
+            run.sync_all().await;
+            assert!(!is_recalled(&run.shops[1], "L7"));
+        })
+        .await;
+    }
+}
