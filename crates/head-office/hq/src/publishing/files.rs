@@ -190,29 +190,35 @@ fn only_in_stores(row: &RowPatch, staged: &Staged<'_, '_>) -> Result<Option<Stri
     }))
 }
 
-/// Returns whether one of a row's recalls names an item that was ever published, or created in a store.
+/// Returns whether one of a row's recalls names an item that some of the scope's stores have.
 fn recalls_an_item(writes: &[RecordWrite], staged: &Staged<'_, '_>) -> Result<bool> {
     let state = staged.state;
 
+    let mut meant = BTreeSet::new();
     for (_, id) in writes.iter().map(RecordWrite::key) {
-        let key = (RecordSection::Items, id);
-        let id = ItemId::from(key.1.as_str());
-        let is_meant = |own: &ItemId| *own == id || !id.is_from_a_store();
-        let code = || ItemCode::parse(&id.0).into_iter();
-
-        if staged.item(&id).is_some()
-            || state.ever_numbered(id.number())?.iter().any(is_meant)
-            || !state
-                .published_anywhere(&[key])?
-                .values()
-                .all(Vec::is_empty)
-            || !state.holders_in_stores(code())?.is_empty()
-            || !state.published_holders(code())?.is_empty()
-        {
+        let id = ItemId(id);
+        if staged.item(&id).is_some() {
             return Ok(true);
         }
+
+        if !id.is_from_a_store() {
+            let code = || ItemCode::parse(&id.0).into_iter();
+            meant.extend(state.ever_numbered(id.number())?);
+            meant.extend(state.holders_in_stores(code())?.into_values().flatten());
+            meant.extend(state.published_holders(code())?.into_values().flatten());
+        }
+        meant.insert(id);
     }
-    Ok(false)
+
+    let keys = Vec::from_iter(meant.into_iter().map(|id| (RecordSection::Items, id.0)));
+    let reaches = |scope: &PublishScope| {
+        state.lineage.contains(&scope.to_string())
+            || state.stores.iter().any(|it| it.scopes().contains(scope))
+    };
+    let mut published = state.published_anywhere(&keys)?.into_values().flatten();
+
+    Ok(published.any(|it| it.creates() && reaches(&it.scope))
+        || !state.in_stores(keys.into_iter())?.is_empty())
 }
 
 /// Returns the order in which parts are read. Later kinds may refer to earlier ones.

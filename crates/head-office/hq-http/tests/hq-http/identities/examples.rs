@@ -3881,3 +3881,25 @@ async fn a_stores_recall_of_a_lot_travels_with_its_shipments() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_recall_for_stores_that_lack_its_item_is_questioned() {
+    with_chain(1, async |run| {
+        let item = run
+            .start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+            .await;
+        run.transfer(0, 1, item).await;
+        run.sync_all().await;
+
+        for (shop, named) in itertools::iproduct!(0..3, ["7", BARCODES[0]]) {
+            let file = format!("item_id,recalled_lots,reason\n{named},*,glass");
+            let mut request = PublishRequest::of_files("Ada", rows(&file));
+            request.scopes = vec![PublishScope::Store(run.shops[shop].id())];
+            run.submit(request).await;
+
+            let is_asked = run.questions.contains("match no item");
+            assert_eq!(is_asked, shop == 2, "{named} in {shop}");
+        }
+    })
+    .await;
+}
