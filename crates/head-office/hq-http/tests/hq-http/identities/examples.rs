@@ -3903,3 +3903,23 @@ async fn a_recall_for_stores_that_lack_its_item_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_recall_by_a_plu_code_that_sells_different_goods_is_questioned() {
+    for (other, is_asked) in [("Thing 0 leeks", true), ("Thing 0 plums", false)] {
+        with_chain(1, async |run| {
+            run.shops[1].import(&format!("{HEADER}\n8,{other},3.00,4046"), run.now_ms);
+            run.start_with("7,Thing 0 plums,1.00,4046").await;
+
+            run.publish("item_id,recalled_lots,reason\n4046,*,glass".to_owned())
+                .await;
+            assert_eq!(
+                run.questions.contains("reaches all of them"),
+                is_asked,
+                "{}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}

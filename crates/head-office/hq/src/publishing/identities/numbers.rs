@@ -219,7 +219,7 @@ pub(super) fn review_codes_in_stores(
     Ok(moved.into_iter().chain(kept).collect())
 }
 
-/// Asks about a recall by a number that stands for different goods in different stores.
+/// Asks about a recall by a number or a PLU code that stands for different goods in different stores.
 pub(super) fn review_recalled_numbers(
     change: &Change,
     state: &ScopeState<'_>,
@@ -233,8 +233,18 @@ pub(super) fn review_recalled_numbers(
         }
 
         let number = item.number();
-        let ids = state.ever_numbered(number)?.into_iter();
-        let found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
+        let plu = ItemCode::parse_plu(number).ok();
+        let holders = state.holders_in_stores(plu.clone().into_iter())?;
+        let ids = state
+            .ever_numbered(number)?
+            .into_iter()
+            .chain(holders.into_values().flatten());
+
+        let mut found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
+        found.retain(|(_, id), record| {
+            let has_code = |own: &Item| plu.iter().any(|code| own.codes.contains(code));
+            catalog::number_in(id) == number || matches!(record, Record::Item(own) if has_code(own))
+        });
 
         let mut pairs = found.values().array_combinations();
         if let Some(names) = pairs.find_map(|[one, other]| clash(one, other)) {
