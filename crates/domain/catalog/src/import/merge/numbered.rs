@@ -135,6 +135,7 @@ impl Numbered<'_> {
         let store = self.store;
         let mut product = None;
         let mut companions = Vec::new();
+        let is_item = matches!(write, RecordWrite::Item(..));
         match write {
             RecordWrite::Item(id, values) => {
                 *id = self.item_id(&id.0);
@@ -167,8 +168,10 @@ impl Numbered<'_> {
         let relink = Relink {
             // `admin` settles the others, once it knows which items the whole file creates.
             item: &|number| {
-                let known = Some(store.item_id(&number.0)).filter(|id| companions.contains(id));
-                known.unwrap_or_else(|| self.item_id(&number.0))
+                let (id, new_id) = (store.item_id(&number.0), store.new_id(&number.0));
+                let is_settled =
+                    !is_item || companions.contains(&id) || store.item(&new_id).is_some();
+                if is_settled { id } else { new_id }
             },
             product: &|name| {
                 ProductId::resolve(&name.0, store.store_tag(), |id| {
