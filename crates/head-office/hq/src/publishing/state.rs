@@ -722,6 +722,38 @@ impl<'a> ScopeState<'a> {
             .collect())
     }
 
+    /// Like [`Self::in_stores`], but each store's item also has the values that head office has published to that store.
+    pub fn in_own_stores(
+        &self,
+        keys: impl Iterator<Item = RecordKey>,
+    ) -> Result<BTreeMap<RecordKey, Record>> {
+        let mut records = self.in_stores(keys)?;
+        let published = slots::standing(self.tx, records.keys())?;
+
+        for store in &self.stores {
+            let tag = store.store.tag();
+            let own = Vec::from_iter(
+                published
+                    .keys()
+                    .filter(|(_, id)| tag.owns(&ItemId(id.clone()))),
+            );
+            if own.is_empty() {
+                continue;
+            }
+
+            let home = self.of_store(store.store)?;
+            if own.len() > LOOKUPS_MAX {
+                home.load_catalog();
+            }
+            records.extend(
+                own.into_iter()
+                    .filter_map(|key| Some((key.clone(), home.find(key.0, &key.1)?))),
+            );
+            home.check()?;
+        }
+        Ok(records)
+    }
+
     /// Takes each record that the scope lacks from one of its stores, so that a change to it can be reviewed.
     pub fn borrow_from_stores(&self, keys: impl IntoIterator<Item = RecordKey>) -> Result<()> {
         let missing = keys

@@ -3923,3 +3923,25 @@ async fn a_recall_by_a_plu_code_that_sells_different_goods_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_merge_is_reviewed_with_the_values_that_were_published_to_only_its_store() {
+    with_chain(1, async |run| {
+        let item = run
+            .start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+            .await;
+
+        let file = format!("item_id,price,age_min\n{},3.50,21", item.id);
+        let mut request = PublishRequest::of_files("Ada", rows(&file));
+        request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        run.submit(request).await.unwrap();
+        run.sync_all().await;
+
+        run.publish(format!("{HEADER}\n80,Thing 0,3.10,{}", BARCODES[0]))
+            .await;
+        for expected in ["(3.50)", "but none at head office"] {
+            assert!(run.questions.contains(expected), "{}", run.questions);
+        }
+    })
+    .await;
+}

@@ -32,7 +32,7 @@ pub(super) fn review_merges(
             .filter(|id| **id != item.id.0);
         BTreeSet::from_iter(ids.map(|id| (RecordSection::Items, id.clone())))
     };
-    let in_stores = state.in_stores(items.iter().flat_map(|it| candidates(it)))?;
+    let in_stores = state.in_own_stores(items.iter().flat_map(|it| candidates(it)))?;
 
     let adopted = state.adopted_items(in_stores.keys())?;
 
