@@ -610,7 +610,20 @@ pub fn merge_effects<'a>(
         .note()
     });
 
-    notes.extend([unlike, joined, split, dropped].into_iter().flatten());
+    let mut floored = pairs.iter().filter_map(|(own, chains)| {
+        let is_kept = chains.selling.floor.is_none() && chains.price.minor() < own.price.minor();
+        Some((&own.description, own.selling.floor.filter(|_| is_kept)?))
+    });
+    let floored = floored.next().map(|(name, floor)| {
+        let count = 1 + floored.count();
+        admin::KeepsFloor { count, name, floor }.note()
+    });
+
+    notes.extend(
+        [unlike, joined, split, dropped, floored]
+            .into_iter()
+            .flatten(),
+    );
     notes
 }
 

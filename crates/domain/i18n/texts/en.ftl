@@ -1191,6 +1191,7 @@ finding-tiny-percent = it takes less than 1% off: for 20%, write 20 and not 0.2.
 finding-fixed-zone = the zone { $zone } has no daylight saving time: name a city, such as America/New_York.
 admin-merges-store-items = Items that stores added themselves have the same barcode, or the same number and name. They will be replaced, and their stock carries over: { $count }. For example, { $ours } becomes { $theirs }. Undoing this does not separate them again.
 admin-merged-terms = Merged items that get another tax, minimum age or deposit, or other linked items: { $count }. For example, { $name } goes from { $old } to { $new }.
+admin-keeps-floor = Merged items that get a lower price, but keep their store’s minimum price: { $count }. For example, no discount takes { $name } below { $floor } there.
 admin-joins-items = Cases in which several items of one store become one, with one price and one stock: { $count }. For example, { $one } and { $other }. A withdrawal does not separate them again.
 admin-merges-unlike = Merged items whose names have no word in common: { $count }. Check that { $ours } and { $theirs } are the same goods. If not, give one of them another barcode first.
 admin-splits-item = Items of a store that match several of the chain’s: { $count }. For example, { $name } becomes both { $one } and { $other }. Each barcode sells its own item, but one of them gets all of the stock and the store’s promotions. Count them afterward.

@@ -1160,6 +1160,7 @@ finding-tiny-percent = elle accorde moins de 1 % de remise. Pour 20 %, saisissez
 finding-fixed-zone = le fuseau horaire { $zone } n’a pas d’heure d’été. Indiquez une ville, par exemple Europe/Paris.
 admin-merges-store-items = Des articles ajoutés par les magasins ont le même code-barres, ou les mêmes numéro et nom. Ils seront remplacés avec leur stock : { $count }. Par exemple, { $ours } devient { $theirs }. Annuler ne les sépare pas de nouveau.
 admin-merged-terms = Articles fusionnés dont la taxe, l’âge minimum, la consigne ou les articles liés changent : { $count }. Par exemple, { $name } passe de { $old } à { $new }.
+admin-keeps-floor = Articles fusionnés dont le prix baisse, mais qui gardent le prix minimum de leur magasin : { $count }. Par exemple, aucune remise n’y fait passer { $name } sous { $floor }.
 admin-joins-items = Cas où plusieurs articles d’un magasin n’en font plus qu’un, avec un seul prix et un seul stock : { $count }. Par exemple, { $one } et { $other }. Un retrait ne les sépare pas.
 admin-merges-unlike = Articles fusionnés dont les noms n’ont aucun mot en commun : { $count }. Vérifiez que { $ours } et { $theirs } sont la même marchandise. Sinon, donnez d’abord un autre code-barres à l’un des deux.
 admin-splits-item = Articles d’un magasin qui correspondent à plusieurs articles de l’enseigne : { $count }. Par exemple, { $name } devient à la fois { $one } et { $other }. Chaque code-barres vend son propre article, mais l’un d’eux reçoit tout le stock et les promotions du magasin. Comptez-les ensuite.

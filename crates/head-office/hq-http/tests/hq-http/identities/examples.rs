@@ -3945,3 +3945,30 @@ async fn a_merge_is_reviewed_with_the_values_that_were_published_to_only_its_sto
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_merge_that_lowers_a_price_names_the_minimum_price_that_stays() {
+    for (price, is_asked) in [("2.90", true), ("3.10", false)] {
+        with_chain(1, async |run| {
+            let [barcode, _] = BARCODES;
+            let own = format!("{HEADER},floor\n8,Thing 0,3.00,{barcode},2.80");
+            run.shops[1].import(&own, run.now_ms);
+            let item = run
+                .start_with(&format!("7,Thing 0,{price},{barcode}"))
+                .await;
+
+            run.adopt(0, item).await;
+            run.sync_all().await;
+
+            let floor = run.shops[1].scan(barcode).unwrap().selling.floor;
+            assert_eq!(floor.map(money::Money::minor), Some(280));
+            assert_eq!(
+                run.questions.contains("below 2.80"),
+                is_asked,
+                "{}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}
