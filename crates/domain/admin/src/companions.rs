@@ -122,3 +122,55 @@ pub fn review_missing_companions(
     };
     Some(question.note())
 }
+
+/// Asks about kits that would charge a surcharge twice or not at all. A kit adds its components' deposits to its own
+/// linked items, but not their linked items.
+pub(crate) fn review_kit_surcharges(records: &[Record], state: &dyn Reference) -> Vec<Note> {
+    let items = records.iter().filter_map(|record| match record {
+        Record::Item(item) if !item.archived => Some(item),
+        _ => None,
+    });
+    let written = LazyCell::new(|| BTreeMap::from_iter(items.clone().map(|it| (&it.id, it))));
+    let find = |id: &ItemId| {
+        written
+            .get(id)
+            .map(|it| Item::clone(it))
+            .or_else(|| state.current_item(id))
+    };
+    let is_fee = |it: &Item| it.selling.fee || it.selling.is_deposit;
+    let linked_fee = |of: &Item| of.selling.linked.iter().filter_map(find).find(is_fee);
+
+    let mut doubled = Vec::new();
+    let mut missed = Vec::new();
+    for kit in items
+        .clone()
+        .filter(|it| it.selling.is_kit() && it.deposit.is_none())
+    {
+        let is_unchanged = state.item(&kit.id).is_some_and(|old| {
+            old.deposit.is_none() && old.selling.companions().eq(kit.selling.companions())
+        });
+        if is_unchanged {
+            continue;
+        }
+
+        let parts = kit
+            .selling
+            .companions()
+            .filter(|id| !kit.selling.linked.contains(id));
+        let mut parts = parts.filter_map(find);
+        match linked_fee(kit) {
+            Some(fee) => doubled.extend(parts.any(|it| it.deposit.is_some()).then_some((kit, fee))),
+            None => missed.extend(parts.find_map(|it| linked_fee(&it)).map(|fee| (kit, fee))),
+        }
+    }
+
+    let doubled = doubled.first().map(|(kit, fee)| {
+        let (count, name, fee) = (doubled.len(), &kit.description, &fee.description);
+        admin::KitChargesBoth { count, name, fee }.note()
+    });
+    let missed = missed.first().map(|(kit, fee)| {
+        let (count, name, fee) = (missed.len(), &kit.description, &fee.description);
+        admin::KitMissesFee { count, name, fee }.note()
+    });
+    doubled.into_iter().chain(missed).collect()
+}

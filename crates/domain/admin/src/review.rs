@@ -54,6 +54,7 @@ pub(crate) fn review(
     notes.extend(review_set_apart(&records, state));
     notes.extend(review_archived_parts(&records, state));
     notes.extend(companions::review(&change.records, state));
+    notes.extend(companions::review_kit_surcharges(&change.records, state));
     notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {
