@@ -662,7 +662,7 @@ pub(crate) fn review_renamed_staff(
     })
 }
 
-/// Asks about a file that sets several people's PINs again, as an old staff list does.
+/// Asks about a file that sets people's PINs again, as an old staff list does.
 pub(crate) fn review_reset_pins(change: &Change, state: &dyn AdminState) -> Option<Question> {
     let mut reset = change.records.iter().filter_map(|record| {
         let Record::Employee(new) = record else {
@@ -676,7 +676,7 @@ pub(crate) fn review_reset_pins(change: &Change, state: &dyn AdminState) -> Opti
 
     let name = reset.next()?;
     let count = 1 + reset.count();
-    (count > 1).then(|| Question(admin::ResetsPins { count, name }.note()))
+    Some(Question(admin::ResetsPins { count, name }.note()))
 }
 
 /// Asks about a form that turns an item into other goods, which would take over its stock and its history.

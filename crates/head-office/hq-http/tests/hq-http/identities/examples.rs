@@ -3363,6 +3363,9 @@ async fn an_old_staff_list_asks_before_it_sets_the_pins_again() {
                 "{pins:?}"
             );
         }
+
+        run.publish("employee_id,pin\n2,6933".to_owned()).await;
+        assert!(run.questions.contains("already have a PIN"));
     })
     .await;
 }
