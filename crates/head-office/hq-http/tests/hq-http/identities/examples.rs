@@ -3975,3 +3975,26 @@ async fn a_merge_that_lowers_a_price_names_the_minimum_price_that_stays() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn every_new_standard_rate_says_that_a_stores_own_general_tax_stays() {
+    with_chain(0, async |run| {
+        run.shops[0] = Shop::without_taxes(1);
+        run.shops[0].import("tax_id,name,rate\nstate,Sales tax,5", run.now_ms);
+        run.start_with("7,Thing 5,1.00,").await;
+
+        for rate in [6, 7] {
+            run.publish(format!("tax_id,name,rate\nstandard,Sales tax,{rate}"))
+                .await;
+            assert!(
+                run.questions.contains("goes on charging Sales tax (5%)"),
+                "{rate}: {}",
+                run.questions
+            );
+
+            // The model expects no store to follow the chain's rate.
+            run.now_ms += 60_000;
+        }
+    })
+    .await;
+}

@@ -217,7 +217,15 @@ pub(super) fn review_unreached_taxes(
 
         for new in &written {
             let other = match own.tax(&new.id) {
-                Some(old) => admin::twin_of(&old, &taxes).cloned(),
+                Some(old) => {
+                    // An earlier rate may have missed the twin too.
+                    let saved = own.in_stores([Record::Tax(old.clone()).key()].into_iter())?;
+                    let former = saved.values().find_map(|record| match record {
+                        Record::Tax(saved) => admin::twin_of(saved, &taxes),
+                        _ => None,
+                    });
+                    admin::twin_of(&old, &taxes).or(former).cloned()
+                }
                 None if new.id.0 == TaxId::STANDARD => {
                     catalog::default_tax(&own.general_tax_candidates()?)
                         .and_then(|id| own.tax(&TaxId(id)))
