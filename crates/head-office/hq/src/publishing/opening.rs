@@ -16,6 +16,8 @@ use crate::{HeadOffice, Result};
 
 /// The number of stores that are compared. The oldest have had their own items for the longest time.
 pub(super) const COMPARED_STORES_MAX: usize = 4;
+/// How long a store may need after joining to merge its items and upload them.
+const SETTLING_MS: u64 = 10 * 60_000;
 /// The number of different terms that are named, and of items for each.
 const KINDS_MAX: usize = 10;
 const NAMES_MAX: usize = 10;
@@ -106,8 +108,21 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     }
     stores.sort_by_key(|it| it.enrolled_ms);
 
+    stores.truncate(COMPARED_STORES_MAX);
+
+    let is_settling = |it: &&ScopeStore| now_ms < it.enrolled_ms + SETTLING_MS;
+    let unknown = stores
+        .iter()
+        .filter(is_settling)
+        .map(|it| &it.name)
+        .collect_vec();
+    let unknown = (!unknown.is_empty()).then(|| {
+        let stores = super::identities::list(unknown);
+        i18n::admin::NewStoreUnchecked { stores }.note()
+    });
+
     let mut by_terms = BTreeMap::<_, Vec<_>>::new();
-    for store in stores.iter().take(COMPARED_STORES_MAX) {
+    for store in &stores {
         let own = published.of_store(store.store)?;
         own.load_catalog();
 
@@ -139,7 +154,11 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
         notes.push(i18n::admin::MoreQuestions { count }.note());
     }
 
-    let all = untaxable.into_iter().chain(inherited).chain(notes);
+    let all = untaxable
+        .into_iter()
+        .chain(inherited)
+        .chain(notes)
+        .chain(unknown);
     Ok(all.map(Question).collect())
 }
 

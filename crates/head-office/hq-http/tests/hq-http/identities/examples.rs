@@ -49,9 +49,10 @@ impl Run {
             .collect()
     }
 
-    /// Returns what head office is told when it adds a store.
+    /// Returns what head office is told when it adds a store an hour from now.
     async fn review_of_new_store(&self) -> String {
-        let warnings = self.hq.review_new_store("", self.now_ms).await.unwrap();
+        let later_ms = self.now_ms + 3_600_000;
+        let warnings = self.hq.review_new_store("", later_ms).await.unwrap();
         warnings.iter().map(|it| it.0.to_string()).collect()
     }
 
@@ -3995,6 +3996,23 @@ async fn every_new_standard_rate_says_that_a_stores_own_general_tax_stays() {
             // The model expects no store to follow the chain's rate.
             run.now_ms += 60_000;
         }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_code_for_a_new_store_names_the_stores_whose_terms_are_not_known_yet() {
+    with_chain(1, async |run| {
+        run.publish(format!("{HEADER}\n80,Thing 5,1.00,")).await;
+        run.shops[0].enroll(&run.hq, run.now_ms).await;
+
+        let warnings = run
+            .hq
+            .review_new_store("", run.now_ms + 5000)
+            .await
+            .unwrap();
+        assert!(warnings[0].0.to_string().contains("only just joined"));
+        assert_eq!(run.review_of_new_store().await, "");
     })
     .await;
 }
