@@ -325,10 +325,14 @@ impl ItemCode {
 }
 
 impl Item {
+    /// Returns the codes on the goods' labels, including those that sell another item in this store.
+    pub fn label_codes(&self) -> impl Iterator<Item = &ItemCode> {
+        self.codes.iter().chain(&self.selling.ceded_codes)
+    }
+
     /// Returns the keys under which a recall of these goods may be stored.
     fn recall_keys(&self) -> impl Iterator<Item = ItemId> {
-        let codes = self.codes.iter().chain(&self.selling.ceded_codes);
-        std::iter::once(self.id.clone()).chain(codes.filter_map(ItemCode::recall_key))
+        std::iter::once(self.id.clone()).chain(self.label_codes().filter_map(ItemCode::recall_key))
     }
 
     /// Returns the item that is sold in this one's place. Restoring this item ends that.

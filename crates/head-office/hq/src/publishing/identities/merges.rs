@@ -318,7 +318,7 @@ pub(in crate::publishing) fn other_names(
             let keys = holders.into_values().flatten().map(|id| (section, id.0));
             for record in state.in_stores(keys)?.into_values() {
                 if let Record::Item(own) = record
-                    && own.codes.contains(&plu)
+                    && own.label_codes().contains(&plu)
                 {
                     meant.push(own.id);
                 }
@@ -330,7 +330,7 @@ pub(in crate::publishing) fn other_names(
     let mut names = BTreeSet::new();
     for (_, record) in state.in_stores(meant.into_iter().map(|id| (section, id.0)))? {
         if let Record::Item(own) = record {
-            names.extend(own.codes.iter().filter_map(ItemCode::recall_key));
+            names.extend(own.label_codes().filter_map(ItemCode::recall_key));
             names.extend(state.copies_of(&own.id)?);
             names.insert(own.id);
         }

@@ -242,7 +242,7 @@ pub(super) fn review_recalled_numbers(
 
         let mut found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
         found.retain(|(_, id), record| {
-            let has_code = |own: &Item| plu.iter().any(|code| own.codes.contains(code));
+            let has_code = |own: &Item| plu.iter().any(|code| own.label_codes().contains(code));
             catalog::number_in(id) == number || matches!(record, Record::Item(own) if has_code(own))
         });
 
