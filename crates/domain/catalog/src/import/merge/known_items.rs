@@ -264,7 +264,7 @@ impl Merger {
         Some(i18n::admin::CasePrice { count, name }.note())
     }
 
-    /// Reads a line of a count or a delivery. A count also returns the item's total so far.
+    /// Reads a line of a count or a delivery. A count also returns its quantity as a record.
     fn stock_line(&mut self, patch: &RowPatch, item: &Item) -> Result<Vec<Record>, Problems> {
         let is_count = patch.kind == ImportKind::Count;
         let how = &item.selling;
@@ -317,11 +317,9 @@ impl Merger {
             return Ok(Vec::new());
         }
 
-        let total = self.counted.entry(item.clone()).or_default();
-        *total = total.saturating_add(milli);
         Ok(vec![Record::Stock {
             item,
-            milli: Some(*total),
+            milli: Some(milli),
             cost: None,
         }])
     }

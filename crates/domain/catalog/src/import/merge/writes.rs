@@ -92,12 +92,27 @@ impl Merger {
 
         let description = row.is_complete().then(|| row.get("description").to_owned());
         let numbered = Numbered { store, description };
+        let is_count = row.kind == ImportKind::Count;
         let earlier_lines = self.stock.len();
         let earlier_balances = self.balances.len();
         let mut writes = self.write_numbered_row(row, &numbered)?;
 
         for write in &mut writes {
             numbered.identify(write);
+
+            // Several numbers and codes can mean one item, so its rows are added up by its id.
+            if let RecordWrite::Whole(record) = write
+                && let Record::Stock {
+                    item,
+                    milli: Some(milli),
+                    ..
+                } = &mut **record
+                && is_count
+            {
+                let total = self.counted.entry(item.clone()).or_default();
+                *total = total.saturating_add(*milli);
+                *milli = *total;
+            }
         }
         for line in &mut self.stock[earlier_lines..] {
             line.item = store.item_id(&line.item.0);

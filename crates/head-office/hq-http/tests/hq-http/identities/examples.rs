@@ -4016,3 +4016,30 @@ async fn a_code_for_a_new_store_names_the_stores_whose_terms_are_not_known_yet()
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_count_adds_up_the_rows_of_an_item_under_all_of_its_numbers() {
+    with_chain(1, async |run| {
+        let [barcode, _] = BARCODES;
+        run.start_with(&format!("7,Thing 0,3.00,{barcode}")).await;
+        run.publish(format!("{HEADER}\n80,Thing 0,3.00,{barcode}"))
+            .await;
+        run.sync_all().await;
+
+        let file = format!("item_id,stock\n7,30\n{barcode},5\n80,2\n80~,1");
+        let kind = Some(catalog::ImportKind::Count);
+        let mut import = Import::new(
+            file.as_bytes(),
+            kind,
+            Currency::USD,
+            Box::new(str::to_owned),
+        );
+        let mut plan = ImportPlan::default();
+        import.read_into(&mut plan, &run.shops[0].view(), usize::MAX);
+        run.shops[0].write(plan.writes.into_values().flatten().collect(), run.now_ms);
+
+        let level = run.shops[0].view().stock_level(&"80".into()).unwrap();
+        assert_eq!(level.unwrap().milli, Some(38_000));
+    })
+    .await;
+}
