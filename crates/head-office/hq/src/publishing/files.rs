@@ -33,6 +33,8 @@ pub(super) struct FileWrites {
     pub questions: Vec<admin::Question>,
     /// The numbers and barcodes of the recalls that match no item.
     unmatched: BTreeSet<String>,
+    /// The goods that single stores sell under a recalled number, and that the recall does not mean.
+    unrecalled: BTreeSet<String>,
     /// For each part, the key of its record or the reason why it was left out.
     pub parts: Vec<std::result::Result<RecordKey, String>>,
 }
@@ -221,6 +223,49 @@ fn recalls_an_item(writes: &[RecordWrite], staged: &Staged<'_, '_>) -> Result<bo
         || !state.in_stores(keys.into_iter())?.is_empty())
 }
 
+/// Describes the stores' other goods with the number or the PLU code by which a row recalls one of the scope's items.
+fn unrecalled_namesakes(
+    named: &str,
+    writes: &[RecordWrite],
+    staged: &Staged<'_, '_>,
+) -> Result<Vec<String>> {
+    let Some(recalled) = writes
+        .iter()
+        .find_map(|it| staged.item(&ItemId(it.key().1)))
+    else {
+        return Ok(Vec::new());
+    };
+
+    let state = staged.state;
+    let plu = ItemCode::parse_plu(named).ok();
+    let holders = state.holders_in_stores(plu.clone().into_iter())?;
+    let ids = state
+        .ever_numbered(named)?
+        .into_iter()
+        .chain(holders.into_values().flatten());
+    let found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
+
+    let missed = found.into_values().filter_map(|record| {
+        let Record::Item(own) = record else {
+            return None;
+        };
+
+        let is_named = own.id.number() == named || plu.iter().any(|code| own.codes.contains(code));
+        let sold_as = own.replacement().unwrap_or(&own.id);
+        let is_on_sale = !own.archived || own.replacement().is_some();
+
+        // A recall also reaches whatever has one of its item's barcodes.
+        let is_recalled = *sold_as == recalled.id
+            || own
+                .codes
+                .iter()
+                .any(|it| it.is_universal() && recalled.codes.contains(it));
+
+        (is_named && is_on_sale && !is_recalled).then(|| format!("{} ({named})", own.description))
+    });
+    Ok(missed.collect())
+}
+
 /// Returns the order in which parts are read. Later kinds may refer to earlier ones.
 fn order(part: &FilePart) -> Option<RecordSection> {
     match part {
@@ -375,6 +420,12 @@ impl FileWrites {
             read.questions.push(admin::Question(question.note()));
         }
 
+        if !read.unrecalled.is_empty() {
+            let names = super::identities::list(&read.unrecalled);
+            let question = i18n::admin::RecallMissesNamesakes { names };
+            read.questions.push(admin::Question(question.note()));
+        }
+
         if read.writes.keys().flatten().count() > catalog::START_TIMES_MAX {
             bail!(
                 BadPublication,
@@ -448,6 +499,12 @@ impl FileWrites {
                         row.kind == ImportKind::Recalls && !row.get("recalled_lots").is_empty();
                     if is_recall && !recalls_an_item(&writes, staged)? {
                         self.unmatched.insert(row.get("item_id").to_owned());
+                    } else if is_recall {
+                        self.unrecalled.extend(unrecalled_namesakes(
+                            row.get("item_id"),
+                            &writes,
+                            staged,
+                        )?);
                     }
 
                     for write in writes {

@@ -4043,3 +4043,33 @@ async fn a_count_adds_up_the_rows_of_an_item_under_all_of_its_numbers() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_recall_of_the_chains_item_names_the_stores_goods_that_share_its_number() {
+    let [barcode, _] = BARCODES;
+
+    for (own, named, is_asked) in [
+        ("7,Thing 5,3.00,", "7", true),
+        ("7,Thing 5,3.00,", "7~", false),
+        ("7,Thing 5,3.00,", barcode, false),
+        ("8,Thing 5,3.00,", "7", false),
+        (&format!("7,Thing 0,3.00,{barcode}"), "7", false),
+    ] {
+        with_chain(1, async |run| {
+            run.start_with(own).await;
+            run.publish(format!("{HEADER}\n7,Thing 0,3.00,{barcode}"))
+                .await
+                .unwrap();
+            run.sync_all().await;
+
+            run.publish(format!("item_id,recalled_lots,reason\n{named},*,glass"))
+                .await;
+            assert_eq!(
+                run.questions.contains("stay on sale: Thing"),
+                is_asked,
+                "{own}: {named}"
+            );
+        })
+        .await;
+    }
+}
