@@ -84,9 +84,11 @@ impl Cx {
             is_confirmed: self.is_confirmed(),
         };
 
-        // Other commands name their items. This one chooses them again, and they may have changed since the question.
-        if matches!(request.command, AdminCommand::SetCategoryDefaults(..))
-            && let Some(answered) = self.posted(CONFIRMED).filter(|it| *it != YES)
+        // Other commands name their items. These choose them again, and they may have changed since the question.
+        if matches!(
+            request.command,
+            AdminCommand::SetCategoryDefaults(..) | AdminCommand::ApplyCategoryDefaults(_)
+        ) && let Some(answered) = self.posted(CONFIRMED).filter(|it| *it != YES)
         {
             let unconfirmed = AdminRequest {
                 is_confirmed: false,

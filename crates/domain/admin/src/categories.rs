@@ -36,6 +36,34 @@ pub(crate) fn set_defaults(
     records
 }
 
+/// Returns an item on sale with these defaults, or `None` if it has them all.
+pub fn with_defaults(item: &Item, defaults: &CategoryDefaults) -> Option<Item> {
+    let mut changed = item.clone();
+    defaults.apply(&mut changed);
+
+    // EBT pays only for the items that are marked.
+    let terms = |it: &Item| {
+        let own = CategoryDefaults::of(it);
+        (own.tax, own.age_min, own.ebt == Some(true))
+    };
+    (!item.archived && terms(&changed) != terms(item)).then_some(changed)
+}
+
+/// Returns the items of a category that lack any of their defaults, with those defaults.
+pub(crate) fn apply_defaults(category: &Category, state: &dyn AdminState) -> Vec<Record> {
+    let settings = state.settings();
+
+    let mut records = Vec::new();
+    state.any_item(&mut |item| {
+        if category.contains(item) {
+            let defaults = settings.defaults_of(&item.category());
+            records.extend(with_defaults(item, &defaults).map(Record::Item));
+        }
+        false
+    });
+    records
+}
+
 /// Returns the items that change with the defaults in `after`.
 fn followers(after: &Settings, state: &dyn AdminState) -> Vec<Record> {
     let before = state.settings();

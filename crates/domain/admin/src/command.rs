@@ -59,6 +59,8 @@ pub enum AdminCommand {
     },
     /// Replaces a category's defaults, and passes them on to its items.
     SetCategoryDefaults(catalog::Category, catalog::CategoryDefaults),
+    /// Gives every item in a category its defaults, even one that was set apart.
+    ApplyCategoryDefaults(catalog::Category),
     /// Saves all of these records or none. Each states the fields that differ from the current record.
     SaveRecords(Vec<Record>),
     /// Saves the writes of a file, even those that change no value. An item that breaks a rule is skipped, and

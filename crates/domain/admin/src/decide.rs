@@ -49,6 +49,9 @@ fn try_decide(
         AdminCommand::SetCategoryDefaults(category, defaults) => {
             whole(categories::set_defaults(category, defaults, state))
         }
+        AdminCommand::ApplyCategoryDefaults(category) => {
+            whole(categories::apply_defaults(&category, state))
+        }
         AdminCommand::SaveRecords(records) => with_followers(whole(records)),
         AdminCommand::Import(writes) => with_followers(writes),
     };
@@ -260,6 +263,7 @@ fn command_permit(command: &AdminCommand) -> Option<Permit> {
         AdminCommand::SaveItem { .. }
         | AdminCommand::SaveItems(_)
         | AdminCommand::SaveProduct(_)
+        | AdminCommand::ApplyCategoryDefaults(_)
         | AdminCommand::SetTiles { .. } => Some(Permit::Catalog),
         AdminCommand::SetCategoryDefaults(_, defaults) if defaults.ebt.is_some() => {
             Some(Permit::for_setting("tenders"))

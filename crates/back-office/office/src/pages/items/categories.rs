@@ -11,6 +11,8 @@ use crate::form::{self, field};
 use crate::{Cx, OfficeError, OfficeResult, PageResult, SiteRecords, t};
 
 pub(super) const PATH: &str = "/items/category";
+/// The field that asks for the saved defaults to be given to every item.
+const APPLY: &str = "apply";
 const AGE_MAX: i64 = 99;
 
 /// Names a category with all of its levels: `Clothing › Tops`.
@@ -101,6 +103,29 @@ fn defaults_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Markup 
     form::post(&cx.link_to(PATH, &category.to_string()), fields)
 }
 
+/// Points out the items that lack some of their defaults, and offers to change them.
+fn exceptions_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Markup {
+    let members = records.items.values().filter(|it| category.contains(it));
+    let mut differing = members
+        .filter_map(|it| admin::with_defaults(it, &records.settings.defaults_of(&it.category())));
+    let Some(first) = differing.next() else {
+        return html! {};
+    };
+
+    let text = t!(
+        cx,
+        "category-differing",
+        count = cx.number(1 + differing.count()),
+        name = first.description
+    );
+    let fields = html! {
+        (cx.notice(crate::widgets::Tint::Warn, text))
+        (form::hidden(APPLY, "all"))
+        .row { button.btn { (t!(cx, "category-apply")) } }
+    };
+    html! { .pad { (form::post(&cx.link_to(PATH, &category.to_string()), fields)) } }
+}
+
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let category = requested(cx, &records)?;
@@ -119,7 +144,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     };
     let body = html! {
         .two {
-            (cx.card("category-defaults", html! { .pad { (defaults_form(cx, &records, &category)) } }))
+            (cx.card("category-defaults", html! {
+                .pad { (defaults_form(cx, &records, &category)) }
+                (exceptions_form(cx, &records, &category))
+            }))
             (cx.card("category-below", rows))
         }
     };
@@ -134,22 +162,26 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 pub(super) fn save(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let category = requested(cx, &records)?;
+    let message = t!(cx, "items-saved", name = full_name(&records, &category));
+    let next = cx.link_to(PATH, &category.to_string());
+
+    let command = if cx.has(APPLY) {
+        AdminCommand::ApplyCategoryDefaults(category)
+    } else {
+        AdminCommand::SetCategoryDefaults(category, read_defaults(cx))
+    };
+    cx.save_form(command, &next, message, page)
+}
+
+fn read_defaults(cx: &Cx) -> CategoryDefaults {
     let age = cx
         .has("age")
         .then(|| cx.read_integer("age", 0, AGE_MAX))
         .flatten();
-    let defaults = CategoryDefaults {
+
+    CategoryDefaults {
         tax: cx.given("tax").map(catalog::TaxId),
         age_min: age.map(|years| years as u8),
         ebt: cx.param("ebt").parse().ok(),
-    };
-
-    let message = t!(cx, "items-saved", name = full_name(&records, &category));
-    let next = cx.link_to(PATH, &category.to_string());
-    cx.save_form(
-        AdminCommand::SetCategoryDefaults(category, defaults),
-        &next,
-        message,
-        page,
-    )
+    }
 }
