@@ -8,6 +8,7 @@ use catalog::{
     Category, CategoryDefaults, Item, Record, RecordField, RecordSection, RecordWrite, Settings,
     StatedTerms, TaxId,
 };
+use i18n::Note;
 use itertools::Itertools;
 
 use crate::AdminState;
@@ -47,6 +48,32 @@ pub fn with_defaults(item: &Item, defaults: &CategoryDefaults) -> Option<Item> {
         (own.tax, own.age_min, own.ebt == Some(true))
     };
     (!item.archived && terms(&changed) != terms(item)).then_some(changed)
+}
+
+/// Points out a store's own `items` that lack a default which the chain sets. Only the chain's items follow those.
+pub fn review_own_items<'i>(
+    items: impl Iterator<Item = &'i Item>,
+    before: &Settings,
+    after: &Settings,
+) -> Vec<Note> {
+    let mut by_category = BTreeMap::<_, Vec<_>>::new();
+    for item in items {
+        let [old, new] = [before, after].map(|it| it.defaults_of(&item.category()));
+        if with_defaults(item, &new.changed_from(&old)).is_some() {
+            let names = by_category.entry(item.category()).or_default();
+            names.push(&item.description);
+        }
+    }
+
+    let notes = by_category.into_iter().map(|(category, names)| {
+        let note = i18n::admin::OwnItemsLackDefaults {
+            category: category.to_string(),
+            count: names.len(),
+            name: names[0],
+        };
+        note.note()
+    });
+    notes.collect()
 }
 
 /// Returns the items of a category that lack any of their defaults, with those defaults.

@@ -22,7 +22,7 @@ mod taxes;
 mod validation;
 
 pub use access::{Access, AccessScope, Actor, Permit, Reach};
-pub use categories::with_defaults;
+pub use categories::{review_own_items, with_defaults};
 pub use command::{AdminCommand, AdminRequest, EmployeeEdit, ItemFields, ItemFlag};
 pub use companions::{COMPANION_FIELDS, review_missing_companions};
 pub use decide::decide;

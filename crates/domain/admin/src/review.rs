@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
     CategoryDefaults, Item, ItemFilter, ItemId, ItemValue, PromotionRecord, Record, RecordId,
-    Reference, Settings, StatedTerms, TaxCategory, TaxId,
+    Reference, Settings, TaxCategory, TaxId,
 };
 use i18n::{Note, admin};
 use itertools::Itertools;
@@ -384,14 +384,9 @@ fn review_set_apart(records: &[&Record], state: &dyn AdminState) -> Option<Note>
     state.any_item(&mut |stored| {
         let item = written.get(&stored.id).copied().unwrap_or(stored);
         let [old, new] = [&*before, after].map(|it| it.defaults_of(&item.category()));
-        let unchanged = StatedTerms {
-            tax: old.tax == new.tax,
-            age_min: old.age_min == new.age_min,
-            ebt: old.ebt == new.ebt,
-        };
 
         let mut following = item.clone();
-        new.without(unchanged).apply(&mut following);
+        new.changed_from(&old).apply(&mut following);
         if following != *item && !item.archived {
             kept.push(item.clone());
         }

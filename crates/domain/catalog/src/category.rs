@@ -146,6 +146,17 @@ impl CategoryDefaults {
         }
     }
 
+    /// Returns the terms that differ from the `old` ones.
+    #[must_use]
+    pub fn changed_from(self, old: &CategoryDefaults) -> CategoryDefaults {
+        let unchanged = StatedTerms {
+            tax: old.tax == self.tax,
+            age_min: old.age_min == self.age_min,
+            ebt: old.ebt == self.ebt,
+        };
+        self.without(unchanged)
+    }
+
     /// Gives an item these terms, and leaves the missing ones as they are.
     pub fn apply(&self, item: &mut Item) {
         if let Some(tax) = &self.tax {

@@ -1234,6 +1234,7 @@ admin-replaces-chain-promotion = { $ours } has the id { $id }, and replaces head
 admin-counted-since-entry = Items that were counted after they were entered here: { $count }, such as { $name }. Finishing changes their stock on top of that count. If the goods had already moved when they were counted, count them again afterward.
 admin-kept-terms = Items that keep a tax, minimum age or EBT setting which their new category does not have: { $count }. For example, { $name } sells with { $terms }.
 admin-set-apart = Items that do not take the new default, because they differ from the others: { $count }. For example, { $name } keeps { $terms }. To change them too, edit them or use Bulk change.
+admin-own-items-lack-defaults = Items that a store has added itself, and that do not get the chain’s defaults for { $category }: { $count }, such as { $name }. They keep their tax, minimum age and EBT setting. To change that afterward, open the category for that store, and choose “Apply to all items”.
 admin-unit-changed = { $name } will be sold in another unit, and its stock and cost are not converted. Count it afterward, and check its cost.
 admin-leaves-ban = A sales ban will no longer apply to { $name }.
 admin-regrouped-ban = Items that get another department or attributes, so that a store’s sales ban no longer covers them: { $count }, such as { $name }. Add their new department to the ban first.

@@ -1203,6 +1203,7 @@ admin-replaces-chain-promotion = { $ours } tiene el id { $id } y sustituye en es
 admin-counted-since-entry = Artículos que se contaron después de anotarlos aquí: { $count }, por ejemplo { $name }. Al finalizar, sus existencias cambian además de ese recuento. Si la mercancía ya se había movido al contarla, vuelva a contarla después.
 admin-kept-terms = Artículos que conservan un impuesto, una edad mínima o un ajuste de EBT que su nueva categoría no tiene: { $count }. Por ejemplo, { $name } se vende con { $terms }.
 admin-set-apart = Artículos que no toman el nuevo valor predeterminado porque difieren de los demás: { $count }. Por ejemplo, { $name } conserva { $terms }. Para cambiarlos también, edítelos uno a uno o en bloque.
+admin-own-items-lack-defaults = Artículos que una tienda añadió por su cuenta y que no reciben los valores de la cadena para { $category }: { $count }, como { $name }. Conservan su impuesto, edad mínima y ajuste de EBT. Para cambiarlo después, abra la categoría en esa tienda y elija «Aplicar a todos los artículos».
 admin-unit-changed = { $name } se venderá en otra unidad, y sus existencias y su coste no se convierten. Cuéntelo después y revise su coste.
 admin-leaves-ban = Una prohibición de venta dejará de aplicarse a { $name }.
 admin-regrouped-ban = Artículos que reciben otro departamento o atributos, de modo que la prohibición de venta de una tienda ya no los cubre: { $count }, como { $name }. Añada antes su nuevo departamento a la prohibición.

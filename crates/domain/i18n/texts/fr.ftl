@@ -1203,6 +1203,7 @@ admin-replaces-chain-promotion = { $ours } a l’identifiant { $id } et remplace
 admin-counted-since-entry = Articles comptés après leur saisie ici : { $count }, par exemple { $name }. Terminer modifie leur stock en plus de ce comptage. Si la marchandise avait déjà été déplacée lors du comptage, recomptez-la ensuite.
 admin-kept-terms = Articles qui gardent une taxe, un âge minimum ou un réglage EBT que leur nouvelle catégorie n’a pas : { $count }. Par exemple, { $name } se vend avec { $terms }.
 admin-set-apart = Articles qui ne prennent pas la nouvelle valeur par défaut, car ils diffèrent des autres : { $count }. Par exemple, { $name } garde { $terms }. Pour les changer aussi, modifiez-les un par un ou en masse.
+admin-own-items-lack-defaults = Articles qu’un magasin a ajoutés lui-même et qui ne reçoivent pas les valeurs de l’enseigne pour { $category } : { $count }, comme { $name }. Ils gardent leur taxe, leur âge minimum et leur réglage EBT. Pour changer cela ensuite, ouvrez la catégorie pour ce magasin et choisissez « Appliquer à tous les articles ».
 admin-unit-changed = { $name } sera vendu dans une autre unité, sans conversion de son stock ni de son coût. Comptez-le ensuite et vérifiez son coût.
 admin-leaves-ban = Une interdiction de vente ne s’appliquera plus à { $name }.
 admin-regrouped-ban = Articles qui changent de rayon ou d’attributs, et qu’une interdiction de vente d’un magasin ne couvre donc plus : { $count }, comme { $name }. Ajoutez d’abord leur nouveau rayon à l’interdiction.

@@ -81,6 +81,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
     Ok(merges
         .into_iter()
         .chain(numbers::review_codes_in_stores(&items, change, state)?)
+        .chain(terms::review_defaults_in_stores(change, state)?)
         .chain(terms::review_moves(change, state)?)
         .chain(terms::review_variants_in_stores(change, state)?)
         .chain(taxes::review_local_taxes(change, state)?)

@@ -327,6 +327,22 @@ impl<'a> ScopeState<'a> {
         )
     }
 
+    /// Returns the keys of the active items that one of the stores has created in the categories that are wanted.
+    pub fn own_items_in(
+        &self,
+        store: StoreId,
+        is_wanted: impl Fn(&Category) -> bool,
+    ) -> Result<Vec<RecordKey>> {
+        let section = RecordSection::Items;
+        let sql = "SELECT id, category FROM store_record WHERE store = $1 AND section = $2 AND is_active = 1";
+        let mut found = self
+            .tx
+            .fetch::<(String, String)>(sql, params![store, section])?;
+
+        found.retain(|(_, category)| is_wanted(&Category::parse(category)));
+        Ok(found.into_iter().map(|(id, _)| (section, id)).collect())
+    }
+
     /// Returns the names of the items that the scope's stores have merged into these.
     pub fn merged_into<'i>(&self, items: impl Iterator<Item = &'i ItemId>) -> Result<Vec<String>> {
         let sql = "SELECT store, name FROM store_record WHERE goods = $1 AND is_merged = 1";

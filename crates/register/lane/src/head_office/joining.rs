@@ -31,6 +31,8 @@ pub struct JoinReview {
     added_items: usize,
     /// An item for each tax whose rate head office has not chosen, or that the store would lack.
     unsettled_taxes: Vec<Note>,
+    /// An item for each category in which the store's own items lack the chain's defaults.
+    unmet_defaults: Vec<Note>,
     /// The store's taxes and the chain's other versions of them.
     taxes: Vec<(TaxCategory, TaxCategory)>,
     /// The tax that the chain's items get, if the store has no standard one.
@@ -145,6 +147,9 @@ impl JoinReview {
         let mut named_taxes = BTreeMap::new();
         let records = BTreeMap::from_iter(records.map(|it| (it.key(), it)));
         let linked = linked_items(&records);
+        let settings = records
+            .get(&(RecordSection::Settings, String::new()))
+            .cloned();
         for (key, new) in records {
             if let Record::Item(item) = &new
                 && !item.archived
@@ -157,6 +162,10 @@ impl JoinReview {
             if old.as_ref() != Some(&new) {
                 review.add(old, new, store)?;
             }
+        }
+
+        if let Some(Record::Settings(after)) = settings {
+            review.unmet_defaults = review.describe_unmet_defaults(&after, store)?;
         }
 
         let price_change =
@@ -247,6 +256,26 @@ impl JoinReview {
             .merge_effects
             .extend(lacking.into_iter().chain(regrouping));
         Ok(review)
+    }
+
+    fn describe_unmet_defaults(
+        &self,
+        after: &Settings,
+        store: &StoreView<'_>,
+    ) -> Result<Vec<Note>, TableError> {
+        let merged = BTreeSet::from_iter(self.duplicates.iter().map(|(own, _)| &own.id));
+
+        let mut kept = Vec::new();
+        store.each_item(&mut |item| {
+            kept.extend((!merged.contains(&item.id)).then(|| item.clone()));
+        });
+        store.check_read_errors()?;
+
+        Ok(admin::review_own_items(
+            kept.iter(),
+            &store.settings(),
+            after,
+        ))
     }
 
     fn add(
@@ -378,6 +407,7 @@ impl JoinReview {
             );
         }
         notes.extend(self.merge_effects.iter().cloned());
+        notes.extend(self.unmet_defaults.iter().take(NAMES_MAX).cloned());
         notes.extend(self.unsettled_taxes.iter().take(NAMES_MAX).cloned());
 
         if !self.namesakes.is_empty() {

@@ -4073,3 +4073,53 @@ async fn a_recall_of_the_chains_item_names_the_stores_goods_that_share_its_numbe
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_chains_default_names_the_stores_own_items_that_lack_it_and_can_be_applied_to_them() {
+    use catalog::{Category, CategoryDefaults};
+
+    let category = Category::parse("tobacco");
+    let defaults = CategoryDefaults {
+        age_min: Some(21),
+        ..CategoryDefaults::default()
+    };
+    let own =
+        "item_id,description,price,department\n7,Thing 5,1.00,Tobacco > Tools\n8,Thing 6,1.00,Tea";
+
+    for has_joined in [true, false] {
+        with_chain(1, async |run| {
+            run.shops[0].import(own, run.now_ms);
+            if has_joined {
+                run.start_with("9,Thing 7,1.00,").await;
+            }
+
+            run.submit_form(AdminCommand::SetCategoryDefaults(
+                category.clone(),
+                defaults.clone(),
+            ))
+            .await;
+            run.now_ms += 60_000;
+            let told = if has_joined {
+                run.questions.clone()
+            } else {
+                run.review_of_joining().await
+            };
+            assert!(told.contains("Tools: 1, such as Thing 5"), "{told}");
+            if !has_joined {
+                return;
+            }
+
+            run.shops[0].sync(&run.hq, run.now_ms).await;
+            let mut request = PublishRequest::new("Ada", Vec::new());
+            request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+            request.change.command = AdminCommand::ApplyCategoryDefaults(category.clone());
+            request.is_form = true;
+            run.submit(request).await;
+            run.shops[0].sync(&run.hq, run.now_ms + 1000).await;
+
+            let ages = ["7", "8"].map(|it| run.shops[0].scan(it).unwrap().age_min);
+            assert_eq!(ages, [Some(21), None]);
+        })
+        .await;
+    }
+}

@@ -367,3 +367,33 @@ pub(super) fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Ve
         });
     Ok(distinct(escapes).chain(missed).collect())
 }
+
+/// Asks about new category defaults that the stores' own items lack. With one store, its items follow them.
+pub(super) fn review_defaults_in_stores(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<Note>> {
+    let before = &*state.settings;
+    let after = change.records.iter().find_map(|record| match record {
+        Record::Settings(after) if after.categories != before.categories => Some(after),
+        _ => None,
+    });
+    let Some(after) = after.filter(|_| state.stores.len() > 1) else {
+        return Ok(Vec::new());
+    };
+
+    let mut keys = Vec::new();
+    for store in &state.stores {
+        keys.extend(state.own_items_in(store.store, |it| {
+            before.defaults_of(it) != after.defaults_of(it)
+        })?);
+    }
+    keys.retain(|(section, id)| !state.is_published(*section, id));
+
+    let records = state.in_own_stores(keys.into_iter())?;
+    let items = records.values().filter_map(|record| match record {
+        Record::Item(item) => Some(item),
+        _ => None,
+    });
+    Ok(super::distinct(admin::review_own_items(items, before, after)).collect())
+}
