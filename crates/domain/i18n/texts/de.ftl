@@ -681,6 +681,7 @@ enroll-tax-kept = Diese Filiale behält ihre Steuer von { $ours }, auch für die
 enroll-tax-lacking = { $name } und alle weiteren Artikel mit der Steuer „{ $tax }“ der Kette lassen sich hier erst verkaufen, wenn diese Filiale einen Satz dafür hat. Tragen Sie ihn gleich nach dem Beitritt unter Einstellungen › Steuern ein, oder lassen Sie ihn vorher von der Zentrale veröffentlichen.
 enroll-tax-charged = Einige Artikel der Kette, etwa { $name }, werden hier mit der Steuer { $tax } verkauft. Ist das falsch, ändern Sie nach dem Beitritt den Satz oder die Artikel.
 enroll-tax-guessed = { $name } ({ $rate }) wird die allgemeine Steuer dieser Filiale, weil die meisten Ihrer Artikel sie haben. Die Artikel der Kette erhalten sie hier, und Ihre Artikel mit dieser Steuer erhalten anderswo die dortige allgemeine Steuer. Ist das falsch, importieren Sie zuerst die richtige Steuer mit der Kennung „standard“.
+enroll-rate-scheduled = Sie haben geplant, dass { $name } auf { $rate } wechselt. Eine zweite geplante Änderung tut das für die Artikel der Kette. Um es abzusagen, brechen Sie beide ab.
 enroll-staff-added = Ihr Personal bleibt. Diese Mitarbeiter der Kette können sich hier ebenfalls anmelden: { $names }.
 enroll-promotions-added = Diese Aktionen der Kette gelten auch hier: { $names }.
 enroll-settings-replaced = Die Einstellungen der Kette ersetzen Ihre: { $names }.

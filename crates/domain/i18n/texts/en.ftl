@@ -700,6 +700,7 @@ enroll-tax-kept = This store keeps its tax of { $ours }, also for the chain's it
 enroll-tax-lacking = { $name } and any others with the chain’s tax “{ $tax }” cannot be sold here until this store has a rate for it. Enter one under Settings › Taxes right after joining, or have head office publish one first.
 enroll-tax-charged = Some of the chain’s items, such as { $name }, will be sold here with the tax { $tax }. If that is wrong for them, change the rate or the items after joining.
 enroll-tax-guessed = { $name } ({ $rate }) becomes this store’s general tax, because most of your items have it. The chain’s items get it here, and your items that have it get each other store’s general tax there. If that is wrong, first import the right tax with the id “standard”.
+enroll-rate-scheduled = You have scheduled { $name } to become { $rate }. A second scheduled change will do that for the chain’s items. To call it off, cancel both.
 enroll-staff-added = Your staff stay. These employees of the chain can sign in here too: { $names }.
 enroll-promotions-added = These promotions of the chain run here too: { $names }.
 enroll-settings-replaced = The chain's settings replace yours: { $names }.

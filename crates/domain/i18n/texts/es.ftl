@@ -681,6 +681,7 @@ enroll-tax-kept = Esta tienda mantiene su impuesto del { $ours }, también para 
 enroll-tax-lacking = { $name } y los demás artículos con el impuesto «{ $tax }» de la cadena no se podrán vender aquí hasta que esta tienda tenga un tipo para él. Introdúzcalo en Ajustes › Impuestos nada más unirse, o pida antes a la central que lo publique.
 enroll-tax-charged = Algunos artículos de la cadena, como { $name }, se venderán aquí con el impuesto { $tax }. Si no les corresponde, cambie el tipo o los artículos después de unirse.
 enroll-tax-guessed = { $name } ({ $rate }) pasa a ser el impuesto general de esta tienda, porque lo tiene la mayoría de sus artículos. Los artículos de la cadena lo reciben aquí, y los suyos que lo tienen reciben el impuesto general de cada otra tienda. Si no es correcto, importe antes el impuesto correcto con el id «standard».
+enroll-rate-scheduled = Ha programado que { $name } pase al { $rate }. Un segundo cambio programado lo hará para los artículos de la cadena. Para anularlo, cancele ambos.
 enroll-staff-added = Su personal se mantiene. Estos empleados de la cadena también pueden iniciar sesión aquí: { $names }.
 enroll-promotions-added = Estas promociones de la cadena también se aplican aquí: { $names }.
 enroll-settings-replaced = Los ajustes de la cadena sustituyen a los suyos: { $names }.

@@ -681,6 +681,7 @@ enroll-tax-kept = Ce magasin garde sa taxe de { $ours }, y compris pour les arti
 enroll-tax-lacking = { $name } et les autres articles soumis à la taxe « { $tax } » de l’enseigne ne pourront pas être vendus ici tant que ce magasin n’aura pas de taux pour elle. Saisissez-le sous Paramètres › Taxes dès l’adhésion, ou demandez d’abord au siège de le publier.
 enroll-tax-charged = Certains articles de l’enseigne, comme { $name }, seront vendus ici avec la taxe { $tax }. Si ce n’est pas la bonne, modifiez le taux ou les articles après l’adhésion.
 enroll-tax-guessed = { $name } ({ $rate }) devient la taxe générale de ce magasin, car la plupart de vos articles l’ont. Les articles de l’enseigne la reçoivent ici, et les vôtres qui l’ont reçoivent ailleurs la taxe générale de chaque magasin. Si c’est faux, importez d’abord la bonne taxe avec l’identifiant « standard ».
+enroll-rate-scheduled = Vous avez programmé le passage de { $name } à { $rate }. Une seconde modification programmée le fera pour les articles de l’enseigne. Pour y renoncer, annulez les deux.
 enroll-staff-added = Votre personnel reste. Ces employés de l’enseigne peuvent aussi se connecter ici : { $names }.
 enroll-promotions-added = Ces promotions de l’enseigne s’appliquent aussi ici : { $names }.
 enroll-settings-replaced = Les réglages de l’enseigne remplacent les vôtres : { $names }.

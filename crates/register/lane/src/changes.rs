@@ -169,13 +169,21 @@ impl Changes {
     pub(crate) async fn keep_on_joining(
         &self,
         actor: &Actor,
-        taxes: Vec<Record>,
-        promotions: Vec<Record>,
+        review: &crate::JoinReview,
     ) -> Answer<()> {
-        for (records, overrules) in [(taxes, true), (promotions, false)] {
+        let promotions = review.moved_promotions(self.store.core.identity.store);
+        let mut edits = vec![(review.kept_taxes(), None, true), (promotions, None, false)];
+        edits.extend(
+            review
+                .scheduled_taxes()
+                .map(|(ms, tax)| (vec![tax], Some(ms), true)),
+        );
+
+        for (records, starts_ms, overrules) in edits {
             let writes = records.into_iter().map(Into::into).collect();
             let request = AdminRequest::new(AdminCommand::Import(writes)).confirmed();
             let amend = |edit: &mut Edit, _: &[Record]| {
+                edit.starts_ms = starts_ms;
                 edit.overrules_publications = overrules;
                 Ok(())
             };

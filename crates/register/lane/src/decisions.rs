@@ -147,11 +147,7 @@ impl request::decisions::Handler for Decisions {
                 ));
             }
             self.changes
-                .keep_on_joining(
-                    caller.actor(),
-                    review.kept_taxes(),
-                    review.moved_promotions(self.store.core.identity.store),
-                )
+                .keep_on_joining(caller.actor(), &review)
                 .await?;
         }
 

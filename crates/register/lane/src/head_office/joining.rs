@@ -37,6 +37,8 @@ pub struct JoinReview {
     taxes: Vec<(TaxCategory, TaxCategory)>,
     /// The tax that the chain's items get, if the store has no standard one.
     guessed_tax: Option<TaxCategory>,
+    /// The changes that the store has scheduled for that tax, by their start.
+    scheduled_rates: Vec<(u64, TaxCategory)>,
     employees: Vec<String>,
     promotions: Vec<String>,
     /// The store's promotions whose ids mean other ones in the chain.
@@ -130,6 +132,20 @@ impl JoinReview {
         let mut review = JoinReview::default();
         if store.tax(&TaxId::STANDARD.into()).is_none() {
             review.guessed_tax = usual_tax(store)?;
+        }
+        let Some(general) = &review.guessed_tax else {
+            return Ok(review);
+        };
+
+        for id in store.scheduled_change_sets()? {
+            let set = store.scheduled_change_set(&id)?;
+            for change in set.into_iter().flat_map(|it| it.changes) {
+                if let Record::Tax(tax) = change.record
+                    && tax.id == general.id
+                {
+                    review.scheduled_rates.push((id.ms, tax));
+                }
+            }
         }
         Ok(review)
     }
@@ -363,6 +379,13 @@ impl JoinReview {
         kept.map(Record::Tax).collect()
     }
 
+    /// Returns the changes that the store has scheduled for its general tax, under the id that the chain uses. Each comes
+    /// with its start, in milliseconds since the Unix epoch.
+    pub fn scheduled_taxes(&self) -> impl Iterator<Item = (u64, Record)> {
+        let scheduled = self.scheduled_rates.iter();
+        scheduled.map(|(ms, tax)| (*ms, Record::Tax(tax.with_id(&TaxId::STANDARD.into()))))
+    }
+
     /// Returns the records that move the store's promotions away from the ids that the chain uses for others.
     pub fn moved_promotions(&self, store: StoreId) -> Vec<Record> {
         let moved = self.displaced.iter().filter_map(|own| {
@@ -422,6 +445,15 @@ impl JoinReview {
         if let Some(tax) = &self.guessed_tax {
             notes.push(
                 enroll::TaxGuessed {
+                    name: &tax.name,
+                    rate: tax.rate,
+                }
+                .note(),
+            );
+        }
+        for (_, tax) in &self.scheduled_rates {
+            notes.push(
+                enroll::RateScheduled {
                     name: &tax.name,
                     rate: tax.rate,
                 }

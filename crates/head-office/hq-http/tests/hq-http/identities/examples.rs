@@ -4123,3 +4123,31 @@ async fn a_chains_default_names_the_stores_own_items_that_lack_it_and_can_be_app
         .await;
     }
 }
+
+#[test]
+fn a_rate_that_was_scheduled_before_joining_is_scheduled_for_the_chains_items_too() {
+    let tax = |id, percent| {
+        Record::Tax(testkit::journals::tax(
+            id,
+            "Sales tax",
+            Rate::from_percent(percent),
+        ))
+    };
+    let starts_ms = TIME.unix_ms + 86_400_000;
+
+    for (id, expected) in [
+        ("state", vec![(starts_ms, tax("standard", 7))]),
+        ("standard", Vec::new()),
+    ] {
+        let mut shop = Shop::without_taxes(1);
+        shop.edit(Edit::new("owner", vec![tax(id, 5)]), TIME.unix_ms);
+        let scheduled = Edit {
+            starts_ms: Some(starts_ms),
+            ..Edit::new("owner", vec![tax(id, 7)])
+        };
+        shop.edit(scheduled, TIME.unix_ms + 1000);
+
+        let review = lane::JoinReview::of_empty_chain(&shop.view()).unwrap();
+        assert_eq!(Vec::from_iter(review.scheduled_taxes()), expected);
+    }
+}
