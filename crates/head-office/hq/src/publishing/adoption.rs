@@ -285,17 +285,19 @@ fn missing_recall(
     item: &ItemId,
     sender: &ScopeState<'_>,
     receiver: &ScopeState<'_>,
+    now_ms: u64,
 ) -> Result<Option<Record>> {
-    let Some(Record::Recall(mut recall)) = sender.find(RecordSection::Recalls, &item.0) else {
-        return Ok(None);
-    };
-
     let key = indexable_key((RecordSection::Recalls, item.0.clone()));
-    for earlier in receiver.slots(&key)?.published {
-        if let RecordWrite::Recall(sent) = earlier.record {
-            recall.lots.retain(|lot| !sent.lots.contains(lot));
-        }
+    let mut recall = sender.slots(&key)?.recall(item, now_ms);
+    if recall.lots.is_empty() {
+        return Ok(None);
     }
+
+    // What the receiver has lifted itself stays lifted.
+    let mut received = receiver.slots(&key)?;
+    received.own.clear();
+    let sent = received.recall(item, now_ms);
+    recall.lots.retain(|lot| !sent.lots.contains(lot));
 
     // Goods that are recalled as a whole cannot be shipped, so the sender has stopped only those that it has kept.
     recall.all_lots = false;
@@ -373,7 +375,7 @@ fn missing_records(
     let mut records = Vec::new();
     let mut recalls = Vec::new();
     for mut item in linked.chain(shipped.iter().cloned()) {
-        recalls.extend(missing_recall(&item.id, &sender, &receiver)?);
+        recalls.extend(missing_recall(&item.id, &sender, &receiver, now_ms)?);
 
         // Only the receiver itself can create an item with its tag.
         let is_foreign = sender.is_left_to_stores(&item.id) && !arrival.to.tag().owns(&item.id);

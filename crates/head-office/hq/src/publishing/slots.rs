@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    ItemId, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite, Settings,
+    ItemId, LayerWrite, Recall, Record, RecordId, RecordKey, RecordSection, RecordWrite, Settings,
     SlotAction, slot_in_effect,
 };
 use ledger::{RecordChange, Revision};
@@ -207,6 +207,23 @@ impl Slots {
             .filter(|(slot, place)| slot.ms <= now_ms.max(self.published[*place].write.at_ms));
         let own = own.and_then(|(revision, _)| revision.own_slot());
         slot_in_effect(own, started, rule).map(|(_, place)| place)
+    }
+
+    /// Returns the recall that these writes add up to. The store's own includes whatever it had received by then.
+    pub fn recall(&self, item: &ItemId, now_ms: u64) -> Recall {
+        let (received, own) = match self.own_value(Record::WHOLE, now_ms) {
+            Some((revision, Record::Recall(own))) => (revision.publication, own.clone()),
+            _ => (0, Recall::lifted(item.clone())),
+        };
+
+        let later = self
+            .published
+            .iter()
+            .filter(|it| it.is_set() && it.write.origin > received);
+        later.fold(own, |all, write| match &write.record {
+            RecordWrite::Recall(more) => all.extended(more),
+            _ => all,
+        })
     }
 
     /// Returns the complete record that is in effect, or `None` if the store has none.

@@ -3863,12 +3863,17 @@ async fn a_stores_recall_of_a_lot_travels_with_its_shipments() {
             let item = run.shops[0].scan(number).unwrap();
 
             run.shops[0].import(&recall("L7"), run.now_ms);
+            for lot in ["L4", "L5", "L6"] {
+                let mut request = PublishRequest::of_files("Ada", rows(&recall(lot)));
+                request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+                run.submit(request).await.unwrap();
+            }
             run.sync_all().await;
             run.transfer(0, 1, item.clone()).await;
             run.sync_all().await;
             assert_eq!(
-                ["L7", "L8"].map(|lot| is_recalled(&run.shops[1], lot)),
-                [true, false]
+                ["L4", "L5", "L6", "L7", "L8"].map(|lot| is_recalled(&run.shops[1], lot)),
+                [true, true, true, true, false]
             );
 
             // The receiver can lift it for good.
