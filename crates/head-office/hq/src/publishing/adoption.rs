@@ -56,7 +56,12 @@ fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>
         return Ok(records);
     }
 
-    if let Some(store) = source.sample
+    // The source may have chosen its own rate for a tax that it has from a third store.
+    if tax.id.at_home().is_some()
+        && let Some(Record::Tax(sent)) = source.sent_tax(&tax.id)?
+    {
+        tax = sent;
+    } else if let Some(store) = source.sample
         && own.contains(&tax)
     {
         tax.id = tax.id.of_store(&store.mark());

@@ -10,7 +10,8 @@ use std::sync::Arc;
 use admin::{AdminState, DecisionSite};
 use catalog::{
     Category, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record,
-    RecordField, RecordId, RecordKey, RecordSection, Reference, Settings, TaxCategory, TaxId,
+    RecordField, RecordId, RecordKey, RecordSection, RecordWrite, Reference, Settings, TaxCategory,
+    TaxId,
 };
 use itertools::Itertools;
 use ledger::StoreId;
@@ -677,12 +678,21 @@ impl<'a> ScopeState<'a> {
         Ok(deviations)
     }
 
-    /// Returns the latest version of a tax that head office has sent to any scope.
+    /// Returns the latest version of a tax that head office has sent to any scope. For one store's tax, that is its rate
+    /// in that store.
     pub fn sent_tax(&self, id: &TaxId) -> Result<Option<Record>> {
         let key = (RecordSection::Taxes, indexable(&id.0));
         let writes = super::slots::standing(self.tx, [&key])?.remove(&key);
-        let mut latest_first = writes.iter().flatten().rev().filter(|it| it.is_set());
-        Ok(latest_first.find_map(|it| it.record.apply(None)))
+
+        let is_original = |it: &&ScopedWrite| {
+            id.at_home().is_some() && matches!(it.record, RecordWrite::Implied(_))
+        };
+        let latest = writes
+            .iter()
+            .flatten()
+            .filter(|it| it.is_set())
+            .max_by_key(is_original);
+        Ok(latest.and_then(|it| it.record.apply(None)))
     }
 
     /// Returns a tax as head office has published it, and as each store that has written it too has it now.

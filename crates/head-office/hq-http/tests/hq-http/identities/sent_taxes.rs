@@ -141,3 +141,24 @@ async fn a_store_that_opens_later_gets_the_current_rate_of_an_adopted_tax() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_receivers_own_rate_does_not_travel_on_with_the_goods() {
+    with_chain(0, async |run| {
+        let item = run.create_liquor();
+        run.start_with("8,Thing 6,1.00,").await;
+        run.transfer(0, 1, item.clone()).await;
+        run.sync_all().await;
+
+        run.save_in(1, liquor(&run.shops[1].scan("7").unwrap().tax.0, 20));
+        run.sync_all().await;
+        run.transfer(1, 2, item).await;
+        run.shops[2].sync(&run.hq, run.now_ms).await;
+
+        assert_eq!(
+            run.shops.each_ref().map(rate_in),
+            [12, 20, 12].map(Rate::from_percent)
+        );
+    })
+    .await;
+}
