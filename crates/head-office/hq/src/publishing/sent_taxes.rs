@@ -27,9 +27,15 @@ struct OutdatedTax {
 }
 
 /// Returns the latest write to each scope of each tax that came from a store, unless head office has chosen its rate.
-fn sent_taxes(tx: &Tx<'_>) -> Result<BTreeMap<TaxId, Vec<ScopedWrite>>> {
+fn sent_taxes(tx: &Tx<'_>, now_ms: u64) -> Result<BTreeMap<TaxId, Vec<ScopedWrite>>> {
     let sql = "SELECT body FROM published_write WHERE section = $1 AND replaced_by = 0 ORDER BY number, place";
-    let writes = tx.decode::<ScopedWrite>(sql, params![RecordSection::Taxes])?;
+    let mut writes = tx.decode::<ScopedWrite>(sql, params![RecordSection::Taxes])?;
+
+    // A chosen rate counts once it has started in any store, where a later write would replace it.
+    writes.retain(|it| {
+        let is_pending = it.write.starts.is_some() && slots::start_range(&it.write).0 > now_ms;
+        !(is_pending && it.record.as_whole().is_some())
+    });
 
     let mut by_tax = BTreeMap::<_, Vec<ScopedWrite>>::new();
     for write in writes.into_iter().rev().filter(ScopedWrite::is_set) {
@@ -58,7 +64,7 @@ fn sent_taxes(tx: &Tx<'_>) -> Result<BTreeMap<TaxId, Vec<ScopedWrite>>> {
 }
 
 fn outdated_taxes(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<OutdatedTax>> {
-    let mut sent = sent_taxes(tx)?;
+    let mut sent = sent_taxes(tx, now_ms)?;
     if sent.is_empty() {
         return Ok(Vec::new());
     }

@@ -12,13 +12,14 @@ enum Route {
 }
 
 /// Who has chosen a rate for the receiver, before the tax changes in its own store.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug)]
 enum Choice {
     Nobody,
     ReceiverById,
     ReceiverByName,
     HeadOfficeForReceiver,
     HeadOfficeForAll,
+    HeadOfficeForLater,
 }
 
 fn liquor(id: &str, percent: u8) -> Record {
@@ -52,7 +53,10 @@ impl Run {
 
 #[tokio::test]
 async fn a_sent_tax_follows_its_store_until_somebody_chooses_a_rate() {
-    use Choice::{HeadOfficeForAll, HeadOfficeForReceiver, Nobody, ReceiverById, ReceiverByName};
+    use Choice::{
+        HeadOfficeForAll, HeadOfficeForLater, HeadOfficeForReceiver, Nobody, ReceiverById,
+        ReceiverByName,
+    };
 
     let routes = [Route::Shipment, Route::Adoption, Route::Both];
     let choices = [
@@ -61,6 +65,7 @@ async fn a_sent_tax_follows_its_store_until_somebody_chooses_a_rate() {
         ReceiverByName,
         HeadOfficeForReceiver,
         HeadOfficeForAll,
+        HeadOfficeForLater,
     ];
 
     for case @ (route, choice) in iproduct!(routes, choices) {
@@ -84,9 +89,15 @@ async fn a_sent_tax_follows_its_store_until_somebody_chooses_a_rate() {
                 ReceiverByName => run.save_in(1, liquor("t2", 20)),
                 HeadOfficeForReceiver => run.publish_to(receiver, chosen).await,
                 HeadOfficeForAll => run.publish_to(PublishScope::Chain, chosen).await,
+                HeadOfficeForLater => {
+                    let mut request = PublishRequest::new("Ada", vec![chosen]);
+                    request.change.starts = Some("2090-01-01T00:00".to_owned());
+                    run.submit(request).await.unwrap();
+                }
             }
             run.sync_all().await;
 
+            let follows = matches!(choice, Nobody | HeadOfficeForLater);
             for percent in [13, 14, 12] {
                 if percent == 12 {
                     run.publish_to(home.clone(), liquor("liquor", percent))
@@ -96,7 +107,7 @@ async fn a_sent_tax_follows_its_store_until_somebody_chooses_a_rate() {
                 }
                 run.sync_all().await;
 
-                let due = if choice == Nobody { percent } else { 20 };
+                let due = if follows { percent } else { 20 };
                 assert_eq!(
                     rate_in(&run.shops[1]),
                     Rate::from_percent(due.into()),
@@ -105,7 +116,7 @@ async fn a_sent_tax_follows_its_store_until_somebody_chooses_a_rate() {
             }
 
             let is_told = run.shops[1].exceptions().contains("from 12% to 13%");
-            assert_eq!(is_told, choice == Nobody, "{case:?}");
+            assert_eq!(is_told, follows, "{case:?}");
 
             let last = |run: &Run| run.shops[1].view().applied_publications().unwrap().last;
             let before = last(run);
