@@ -7,6 +7,7 @@
 //! Invariant: a publication never changes what a number, or a code of the store's own item, sells. Only a merge does
 //! that, and it is one change set.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
@@ -376,18 +377,41 @@ impl StoreView<'_> {
         (own.age_min < shipped.age_min).then(|| note.note())
     }
 
-    /// Returns the items that have a change which has yet to start. A merge does not pass such a change on.
+    /// Returns the items that a change which has yet to start concerns, or names in a promotion or a rule. A merge does
+    /// not pass such a change on.
     pub fn scheduled_items(&self) -> Result<BTreeSet<ItemId>> {
-        let mut items = BTreeSet::new();
+        let ruled = |settings: &mut Settings| {
+            Vec::from_iter(settings.item_filters_mut().map(|it| it.items.clone()))
+        };
+        let current_rules = ruled(&mut Settings::clone(&self.settings()));
+
+        let items = RefCell::new(BTreeSet::new());
+        let collect = Relink {
+            item: &|id| {
+                items.borrow_mut().insert(id.clone());
+                id.clone()
+            },
+            product: &Clone::clone,
+            department: &Clone::clone,
+            customer: &Clone::clone,
+        };
+
         for id in self.scheduled_change_sets()? {
             let set = self.scheduled_change_set(&id)?;
             for change in set.into_iter().flat_map(|it| it.changes) {
-                if let Record::Item(item) = change.record {
-                    items.insert(item.id);
+                match change.record {
+                    Record::Item(item) => _ = items.borrow_mut().insert(item.id),
+                    Record::Promotion(mut promotion) => collect.promotion(&mut promotion),
+                    Record::Settings(mut settings) => {
+                        let mut rules = ruled(&mut settings);
+                        rules.retain(|it| !current_rules.contains(it));
+                        items.borrow_mut().extend(rules.into_iter().flatten());
+                    }
+                    _ => {}
                 }
             }
         }
-        Ok(items)
+        Ok(items.take())
     }
 
     /// Returns each of the store's own items that waits to be merged.

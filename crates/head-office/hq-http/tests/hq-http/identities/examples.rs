@@ -4156,3 +4156,45 @@ fn a_rate_that_was_scheduled_before_joining_is_scheduled_for_the_chains_items_to
         assert_eq!(Vec::from_iter(review.scheduled_taxes()), expected);
     }
 }
+
+#[tokio::test]
+async fn a_merge_names_an_item_that_a_scheduled_promotion_or_rule_would_miss() {
+    for is_promotion in [true, false] {
+        with_chain(0, async |run| {
+            let barcode = BARCODES[0];
+            let id = run
+                .start_with(&format!("7,Thing 0,6.00,{barcode}"))
+                .await
+                .id;
+
+            let record = if is_promotion {
+                Record::Promotion(catalog::PromotionRecord {
+                    id: "a".into(),
+                    position: 0,
+                    text: format!(
+                        "[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['{id}']\namount_off = '1'"
+                    ),
+                })
+            } else {
+                let mut settings = catalog::Settings::clone(&run.shops[0].view().settings());
+                settings.accept_ebt();
+                settings.item_filters_mut().next().unwrap().items.insert(id);
+                Record::Settings(settings)
+            };
+            let edit = Edit {
+                starts_ms: Some(run.now_ms + 86_400_000),
+                ..Edit::new("owner", vec![record])
+            };
+            run.shops[0].edit(edit, run.now_ms);
+
+            run.publish(format!("{HEADER}\n9,Thing 0,6.00,{barcode}"))
+                .await;
+            run.sync_all().await;
+            assert!(
+                run.shops[0].exceptions().contains("no longer start: 1"),
+                "{is_promotion}"
+            );
+        })
+        .await;
+    }
+}
