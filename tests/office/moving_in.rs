@@ -98,6 +98,21 @@ fn rename_a_department(browser: &Browser) {
     browser
         .click("Import these changes")
         .expect("changes with their category");
+
+    upload(browser, "items", "item_id,age_min\nRUM,\n");
+    browser.click("Import these changes").click("Save anyway");
+    browser.expect_at(
+        "/items/category?id=liquor",
+        "lack some of these defaults: 1, such as Rum",
+    );
+    browser.click("Apply to all items").expect("Rum goes from");
+    browser.click("Save anyway").expect("Saved Spirits");
+    assert!(
+        !browser
+            .fetch("/items/category?id=liquor")
+            .1
+            .contains("Apply to all items")
+    );
 }
 
 /// Enters a delivery and a count in the grid, and finishes them in the other order.

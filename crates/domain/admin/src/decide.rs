@@ -29,6 +29,7 @@ fn try_decide(
     actor.require(permit.unwrap_or(Permit::Public))?;
 
     let is_file = matches!(request.command, AdminCommand::Import(_));
+    let applies_defaults = matches!(request.command, AdminCommand::ApplyCategoryDefaults(_));
     let restated = restated_field(&request.command, state);
     let mut inherited_costs = Vec::new();
     let whole = |records: Vec<Record>| Vec::from_iter(records.into_iter().map(RecordWrite::from));
@@ -150,7 +151,7 @@ fn try_decide(
     validation::check_new_coupons(&offers, &change, &coupons, state)?;
 
     if !request.is_confirmed {
-        let mut questions = review::review(actor, &change, &offers, state);
+        let mut questions = review::review(actor, &change, &offers, applies_defaults, state);
         questions.extend(review::review_renamed_staff(&change, is_file, state));
         if is_file {
             questions.extend(review::review_ended_terms(&change, state));

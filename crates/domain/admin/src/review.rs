@@ -36,6 +36,7 @@ pub(crate) fn review(
     actor: &Actor,
     change: &Change,
     offers: &PromotionFile,
+    applies_defaults: bool,
     state: &dyn AdminState,
 ) -> Vec<Question> {
     let records = Vec::from_iter(&change.records);
@@ -50,7 +51,7 @@ pub(crate) fn review(
 
     notes.extend(review_new_product(&records, state));
     notes.extend(review_new_variants(&records, state));
-    notes.extend(review_categories(&records, state));
+    notes.extend(review_categories(&records, applies_defaults, state));
     notes.extend(review_set_apart(&records, state));
     notes.extend(review_archived_parts(&records, state));
     notes.extend(companions::review(&change.records, state));
@@ -305,11 +306,16 @@ fn review_gift_card(item: &Item, state: &dyn AdminState) -> Option<Note> {
 }
 
 /// Asks about items whose category changes their tax, minimum age or EBT term, or fails to when they move.
-fn review_categories(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
+fn review_categories(
+    records: &[&Record],
+    applies_defaults: bool,
+    state: &dyn AdminState,
+) -> Vec<Note> {
     let settings = state.settings();
-    let sets_defaults = records
-        .iter()
-        .any(|it| matches!(it, Record::Settings(new) if new.categories != settings.categories));
+    let sets_defaults = applies_defaults
+        || records
+            .iter()
+            .any(|it| matches!(it, Record::Settings(new) if new.categories != settings.categories));
     if settings.categories.is_empty() && !sets_defaults {
         return Vec::new();
     }
