@@ -76,7 +76,8 @@ impl Relink<'_> {
         }
     }
 
-    pub(crate) fn selling(&self, options: &mut SellingOptions) {
+    /// Rewrites the items and the product that an item names.
+    pub fn selling(&self, options: &mut SellingOptions) {
         self.ids(options.linked.iter_mut());
         self.ids(options.kit.iter_mut().map(|it| &mut it.item));
         self.ids(options.choices.iter_mut().flat_map(|it| &mut it.of));

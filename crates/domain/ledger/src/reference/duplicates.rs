@@ -494,19 +494,33 @@ impl StoreView<'_> {
             }
         };
         promotions.chain([settings]).for_each(&mut add_relinked);
+
+        let mut merged_into = BTreeSet::new();
         for row in Rows::new(self.tables, Table::Item) {
-            add_relinked(Record::Item(decode(&row?.1)?));
+            let item: Item = decode(&row?.1)?;
+            merged_into.extend(
+                item.replacement()
+                    .filter(|_| self.is_own(&item.id))
+                    .cloned(),
+            );
+            add_relinked(Record::Item(item));
         }
 
-        let mut published = Vec::new();
-        // Of several items that become one, the last supplies the terms, so those on sale come last.
+        let mut by_target = BTreeMap::<_, (&Item, Vec<&Item>)>::new();
         for duplicate in pairs.values().sorted_by_key(|it| !it.own.archived) {
             writes.extend(self.merge_item(duplicate)?);
 
             for chains in duplicate.matches() {
-                if self.unadopted_item(&chains.id)?.is_none() {
-                    published.push(self.fallback(&duplicate.own, chains, &relink)?);
-                }
+                let (_, merged) = by_target.entry(&chains.id).or_insert((chains, Vec::new()));
+                merged.push(&duplicate.own);
+            }
+        }
+
+        let mut published = Vec::new();
+        for (chains, merged) in by_target.into_values() {
+            if self.unadopted_item(&chains.id)?.is_none() {
+                let stands_for_own = self.is_own(&chains.id) || merged_into.contains(&chains.id);
+                published.extend(self.kept_values(chains, merged, stands_for_own, &relink)?);
             }
         }
         Ok(Some(Edit {
@@ -514,41 +528,6 @@ impl StoreView<'_> {
             published,
             ..Edit::new(author, Vec::new())
         }))
-    }
-
-    /// Gives the chain's item the values of the store's, below everything that head office has published. The goods then
-    /// keep any terms that the chain does not state, and stay on sale if the chain withdraws its item.
-    fn fallback(&self, own: &Item, chains: &Item, relink: &Relink<'_>) -> Result<RecordChange> {
-        let mut item = Item {
-            id: chains.id.clone(),
-            ..own.clone()
-        };
-        item.codes.retain(|code| chains.codes.contains(code));
-
-        let mut record = Record::Item(item);
-        relink.record(&mut record);
-
-        // The store may have merged the two the other way around before the chain adopted one. A withdrawal must not
-        // uncover that, because each item would then replace the other.
-        let history = self.record_history(&record)?;
-        let settings = self.settings();
-        let mut change = RecordChange::fallback(record);
-        if own.archived {
-            // Such goods keep their terms of sale, but are on sale only as long as the chain's item is.
-            let keeps_on_sale = ["description", Record::PRICE, Record::CODES, "archived"];
-            change
-                .revisions
-                .1
-                .retain(|field, _| !keeps_on_sale.contains(&field.as_str()));
-        }
-
-        for (field, revision) in &mut change.revisions.1 {
-            let rule = settings.rule_for(&change.record, field);
-            if let Some(hidden) = history.hidden_own_revision(field, rule) {
-                *revision = revision.above(hidden);
-            }
-        }
-        Ok(change)
     }
 
     fn merge_item(&self, duplicate: &Duplicate) -> Result<Vec<RecordWrite>> {

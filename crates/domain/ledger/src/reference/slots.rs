@@ -205,6 +205,13 @@ impl RecordHistory {
         winner(&writes, ConflictRule::HeadOffice).map(|it| it.by)
     }
 
+    /// Returns the revision of the store's own value for a field, or of the one that a merge or a shipment has left.
+    pub fn own_revision(&self, field: &str) -> Option<Revision> {
+        let writes = self.writes_to(field);
+        let own = writes.iter().rfind(|it| it.by.layer().is_none())?;
+        Some(own.by.revision()).filter(|it| it.own_slot().is_some())
+    }
+
     /// Returns the revision of the store's own value for a field, if a published value is in effect instead.
     pub fn hidden_own_revision(&self, field: &str, rule: ConflictRule) -> Option<Revision> {
         let writes = self.writes_to(field);
@@ -411,6 +418,13 @@ impl RecordHistory {
     pub fn limit_to(mut self, layer: Layer, record: &mut Record, settings: &Settings) {
         let fields = self.fields(record);
         self.writes.retain(|it| it.by.layer() <= Some(layer));
+        self.pick_values(record, &fields, settings);
+    }
+
+    /// Turns the `record` in effect into the one that remains if head office withdraws everything.
+    pub fn limit_to_own(mut self, record: &mut Record, settings: &Settings) {
+        let fields = self.fields(record);
+        self.writes.retain(|it| it.by.layer().is_none());
         self.pick_values(record, &fields, settings);
     }
 

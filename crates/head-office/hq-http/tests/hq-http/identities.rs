@@ -5,6 +5,7 @@
 //! to change the number of sequences, and `LANEMESH_SEED` to choose the first.
 
 mod examples;
+mod kept_values;
 mod sent_taxes;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,0 +1,101 @@
+//! Merges several items of a store into one of the chain's, in every order, and then withdraws the chain's.
+
+use itertools::iproduct;
+
+use super::*;
+
+/// How the chain's item comes to have both barcodes.
+#[derive(Clone, Copy, Debug)]
+enum Route {
+    AtOnce,
+    OneByOne,
+}
+
+fn terms(shop: &Shop, label: &str) -> Option<(Option<u8>, Option<i64>, String)> {
+    let item = shop.scan(label).filter(|it| !it.archived)?;
+    Some((
+        item.age_min,
+        item.deposit.map(money::Money::minor),
+        item.tax.0,
+    ))
+}
+
+#[tokio::test]
+async fn no_item_loses_a_term_or_a_barcode_by_being_merged_with_another() {
+    let routes = [Route::AtOnce, Route::OneByOne];
+
+    for case @ (route, strict) in iproduct!(routes, 0..2) {
+        with_chain(0, async |run| {
+            run.shops[0].import("tax_id,name,rate\nt2,Liquor,13", run.now_ms);
+            for (place, barcode) in BARCODES.iter().enumerate() {
+                let cells = if place == strict {
+                    "t2,21,0.15"
+                } else {
+                    "standard,,"
+                };
+                let header = "item_id,description,price,gtin,tax,age_min,deposit";
+                let row = format!("{header}\n{},Thing 0,30.00,{barcode},{cells}", place + 1);
+                run.shops[0].import(&row, run.now_ms);
+            }
+            run.start_with("9,Thing 9,1.00,").await;
+
+            let both = BARCODES.join(";");
+            let create =
+                |codes: &str| format!("item_id,description,price,gtin\n80,Thing 0,31.00,{codes}");
+            let first = match route {
+                Route::AtOnce => &both,
+                Route::OneByOne => BARCODES[0],
+            };
+            let number = run.publish(create(first)).await;
+            run.sync_all().await;
+            run.publish(format!("item_id,gtin\n80,{both}")).await;
+            run.sync_all().await;
+
+            let expected = Some((Some(21), Some(15), "t2".to_owned()));
+            let found = |run: &Run| BARCODES.map(|it| terms(&run.shops[0], it));
+            assert_eq!(found(run), [expected.clone(), expected.clone()], "{case:?}");
+
+            run.withdraw(number.unwrap()).await;
+            run.sync_all().await;
+            assert_eq!(
+                found(run),
+                [expected.clone(), expected],
+                "{case:?}, withdrawn"
+            );
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn shipped_goods_never_replace_the_values_of_a_stores_own() {
+    for is_adopted in [true, false] {
+        with_chain(0, async |run| {
+            let header = "item_id,description,price,gtin,deposit";
+            let shipped = format!("{header}\n7,Thing 0,6.00,{},", BARCODES[0]);
+            run.shops[1].import(&shipped, run.now_ms);
+            run.shops[0].import(&format!("{header}\n7,Thing 0,9.00,,0.50"), run.now_ms);
+            let own = run.start_with("9,Thing 9,1.00,").await;
+
+            run.transfer(1, 0, run.shops[1].scan("7").unwrap()).await;
+            run.sync_all().await;
+
+            let number = if is_adopted {
+                run.adopt(0, own).await;
+                run.creations.pop()
+            } else {
+                run.publish("item_id,description,price\n7,Thing 0,8.00".to_owned())
+                    .await
+            };
+            run.sync_all().await;
+            let expected = Some((None, Some(50), "standard".to_owned()));
+            assert_eq!(terms(&run.shops[0], "7"), expected);
+
+            run.withdraw(number.unwrap()).await;
+            run.sync_all().await;
+            assert_eq!(terms(&run.shops[0], "7"), expected);
+            assert_eq!(run.shops[0].scan("7").unwrap().price.minor(), 900);
+        })
+        .await;
+    }
+}
