@@ -99,3 +99,27 @@ async fn shipped_goods_never_replace_the_values_of_a_stores_own() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_barcode_that_moves_between_two_items_of_one_store_is_not_called_a_merge() {
+    with_chain(0, async |run| {
+        let [tin, bottle] = BARCODES;
+        let row =
+            format!("item_id,description,price,gtin,age_min\n2,Thing 0 bottle,30.00,{bottle},21");
+        run.shops[0].import(&row, run.now_ms);
+        let item = run.start_with(&format!("1,Thing 0 tin,30.00,{tin}")).await;
+        run.adopt(0, item.clone()).await;
+        run.sync_all().await;
+
+        let published = run
+            .publish(format!("item_id,gtin\n{},{tin};{bottle}", item.id))
+            .await;
+        assert_eq!(published, None, "{}", run.questions);
+        assert!(
+            !run.questions.contains("keeps its own"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}

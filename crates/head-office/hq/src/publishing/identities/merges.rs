@@ -36,10 +36,16 @@ pub(super) fn review_merges(
 
     let adopted = state.adopted_items(in_stores.keys())?;
 
+    let are_from_one_store = |one: &ItemId, other: &ItemId| {
+        let mut tags = state.stores.iter().map(|it| it.store.tag());
+        tags.any(|tag| tag.owns(one) && tag.owns(other))
+    };
+
     let mut merged = Vec::new();
     let mut doubled = Vec::new();
     let mut kept_apart = Vec::new();
     let mut split_off = Vec::new();
+    let mut moved = Vec::new();
     for item in items {
         for key in candidates(item) {
             let Some(Record::Item(own)) = in_stores.get(&key) else {
@@ -57,6 +63,14 @@ pub(super) fn review_merges(
                 if own.is_same_goods(item) {
                     split_off.push((&own.id, *item));
                 }
+            } else if are_from_one_store(&own.id, &item.id) {
+                // A store never merges two of its own. The scope's items are reviewed elsewhere.
+                let code = own
+                    .codes
+                    .iter()
+                    .find(|it| it.is_universal() && item.codes.contains(it));
+                let is_unseen = !own.archived && state.item(&own.id).is_none();
+                moved.extend(code.filter(|_| is_unseen).map(|code| (code, own, item)));
             } else if state.is_left_to_stores(&own.id) {
                 let mut shared = own.codes.iter().filter(|it| item.codes.contains(it));
 
@@ -74,6 +88,16 @@ pub(super) fn review_merges(
             count: doubled.len(),
             name: &old.description,
             number: old.id.number(),
+        }
+        .note()
+    });
+
+    let moved = moved.first().map(|(code, own, new)| {
+        i18n::admin::TakesCode {
+            count: moved.len(),
+            code: code.to_printed(),
+            ours: &own.description,
+            theirs: &new.description,
         }
         .note()
     });
@@ -186,6 +210,7 @@ pub(super) fn review_merges(
     Ok(summary
         .into_iter()
         .chain(doubled)
+        .chain(moved)
         .chain(kept_apart)
         .chain(review_shipped_copies(&merged, state)?)
         .chain(lacking)
