@@ -498,11 +498,10 @@ impl StoreView<'_> {
         let mut merged_into = BTreeSet::new();
         for row in Rows::new(self.tables, Table::Item) {
             let item: Item = decode(&row?.1)?;
-            merged_into.extend(
-                item.replacement()
-                    .filter(|_| self.is_own(&item.id))
-                    .cloned(),
-            );
+            if self.is_own(&item.id) && item.replacement().is_some() {
+                let current = (self as &dyn Reference).current_item(&item.id);
+                merged_into.extend(current.map(|it| it.id));
+            }
             add_relinked(Record::Item(item));
         }
 
@@ -516,11 +515,11 @@ impl StoreView<'_> {
             }
         }
 
+        let stands_for_own = |id: &ItemId| self.is_own(id) || merged_into.contains(id);
         let mut published = Vec::new();
         for (chains, merged) in by_target.into_values() {
             if self.unadopted_item(&chains.id)?.is_none() {
-                let stands_for_own = self.is_own(&chains.id) || merged_into.contains(&chains.id);
-                published.extend(self.kept_values(chains, merged, stands_for_own, &relink)?);
+                published.extend(self.kept_values(chains, &merged, &stands_for_own, &relink)?);
             }
         }
         Ok(Some(Edit {

@@ -6,53 +6,59 @@
 
 use std::cmp::Reverse;
 
-use catalog::{Item, Record, Reference, Relink};
+use catalog::{Item, ItemId, Record, Reference, Relink};
 use itertools::Itertools;
 
 use crate::{RecordChange, Result, StoreView};
 
-fn has_surcharge(item: &Item) -> bool {
-    item.deposit.is_some() || !item.selling.linked.is_empty()
+/// Orders the items that become one. The greatest supplies the values.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_on_sale: bool,
+    is_own: bool,
 }
 
 impl StoreView<'_> {
-    /// Returns the changes to the chain's item that `merged` bring. `stands_for_own` says whether that item was the store's
-    /// own, or has replaced one before.
+    /// Returns the change to the chain's item that `merged` bring. `stands_for_own` says whether an item is the store's
+    /// own, or has replaced one.
     pub(super) fn kept_values(
         &self,
         chains: &Item,
-        mut merged: Vec<&Item>,
-        stands_for_own: bool,
+        merged: &[&Item],
+        stands_for_own: &dyn Fn(&ItemId) -> bool,
         relink: &Relink<'_>,
-    ) -> Result<Vec<RecordChange>> {
-        let rank = |it: &Item| (self.is_own(&it.id), !it.archived);
-        merged.sort_by_key(|it| rank(it));
-        let mut candidates = Vec::from_iter(
+    ) -> Result<Option<RecordChange>> {
+        let rank = |it: &Item| Rank {
+            is_on_sale: !it.archived,
+            is_own: stands_for_own(&it.id),
+        };
+        let mut ranked = Vec::from_iter(
             merged
                 .iter()
                 .map(|it| (rank(it), as_chains(it, chains, relink))),
         );
+        ranked.sort_by_key(|(rank, _)| *rank);
 
-        // The last one supplies the values, unless the store's goods are on sale as the chain's item already.
-        let mut changes = Vec::new();
-        match self.values_before(chains)?.filter(|_| stands_for_own) {
-            Some(earlier) => candidates.push(((true, true), earlier)),
-            None => {
-                for (_, item) in &candidates {
-                    changes.push(self.fallback(item.clone())?);
-                }
-            }
+        // The store's goods may be on sale as the chain's item already. They then only gain terms.
+        let earlier = self
+            .values_before(chains)?
+            .filter(|it| stands_for_own(&it.id));
+        ranked.extend(earlier.iter().map(|it| (rank(it), it.clone())));
+
+        match (self.with_strictest_terms(&ranked), earlier) {
+            (Some(item), Some(earlier)) => self.added_terms(earlier, item),
+            (Some(item), None) => self.fallback(item).map(Some),
+            (None, _) => Ok(None),
         }
-
-        changes.extend(self.strictest_terms(&candidates)?);
-        Ok(changes)
     }
 
     /// Returns the values that an item has in this store apart from the chain's, if those keep it on sale.
     fn values_before(&self, chains: &Item) -> Result<Option<Item>> {
         let mut record = Record::Item(chains.clone());
         let history = self.record_history(&record)?;
-        let has_values = history.own_revision("description").is_some();
+
+        let mut required = record.required_fields().iter();
+        let has_values = required.all(|field| history.own_revision(field).is_some());
         history.limit_to_own(&mut record, &self.settings());
 
         Ok(match record {
@@ -61,44 +67,53 @@ impl StoreView<'_> {
         })
     }
 
-    /// Returns the change that gives the last of the `ranked` items the terms and codes that it lacks of the others.
-    fn strictest_terms<R: PartialEq>(&self, ranked: &[(R, Item)]) -> Result<Option<RecordChange>> {
-        let [_, .., (rank, last)] = ranked else {
-            return Ok(None);
+    /// Returns the last of the `ranked` items, with the terms and the codes that it lacks of the others.
+    fn with_strictest_terms(&self, ranked: &[(Rank, Item)]) -> Option<Item> {
+        let (top, last) = ranked.last()?;
+        let with_rank = |is_wanted: &dyn Fn(&Rank) -> bool| {
+            let found = ranked.iter().rev().filter(|(rank, _)| is_wanted(rank));
+            Vec::from_iter(found.map(|(_, item)| item))
         };
-        let on_sale = ranked
-            .iter()
-            .rev()
-            .map(|(_, it)| it)
-            .filter(|it| !it.archived);
-        let peers = ranked
-            .iter()
-            .rev()
-            .filter(|(own, _)| own == rank)
-            .map(|(_, it)| it);
 
         let mut item = last.clone();
-        item.age_min = peers
-            .clone()
-            .chain(on_sale.clone())
-            .filter_map(|it| it.age_min)
-            .max();
-        if !last.archived {
-            item.codes = on_sale.flat_map(|it| &it.codes).unique().cloned().collect();
-        }
+        let sold = with_rank(&|rank| rank.is_on_sale == top.is_on_sale);
+        item.age_min = sold.iter().filter_map(|it| it.age_min).max();
+        item.codes = sold
+            .iter()
+            .flat_map(|it| &it.codes)
+            .unique()
+            .cloned()
+            .collect();
 
-        // Another store's deposit or tax may not be due here.
-        if let Some(charged) = peers.clone().find(|it| has_surcharge(it)) {
-            item.deposit = charged.deposit;
-            item.selling.linked.clone_from(&charged.selling.linked);
-        }
-        if let Some(highest) = peers.min_by_key(|it| Reverse(self.tax(&it.tax).map(|tax| tax.rate)))
-        {
-            item.tax.clone_from(&highest.tax);
-        }
+        // Another store's tax or deposit may not be due here.
+        let peers = with_rank(&|rank| rank == top);
+        let highest = peers
+            .iter()
+            .min_by_key(|it| Reverse(self.tax(&it.tax).map(|tax| tax.rate)))?;
+        item.tax.clone_from(&highest.tax);
 
+        // A deposit is charged either as an amount or as a linked item.
+        let links_deposit = |of: &Item| {
+            let mut linked = of.selling.linked.iter().filter_map(|id| self.item(id));
+            linked.any(|it| it.selling.is_deposit)
+        };
+        for peer in peers {
+            if item.deposit.is_none() && !links_deposit(&item) {
+                item.deposit = peer.deposit;
+            }
+
+            let is_doubled = item.deposit != peer.deposit && links_deposit(peer);
+            if item.selling.linked.is_empty() && !is_doubled {
+                item.selling.linked.clone_from(&peer.selling.linked);
+            }
+        }
+        Some(item)
+    }
+
+    /// Returns the change that writes the values in which `item` differs from the store's `earlier` ones.
+    fn added_terms(&self, earlier: Item, item: Item) -> Result<Option<RecordChange>> {
         let record = Record::Item(item);
-        let added = Record::Item(last.clone()).changed_fields(&record);
+        let added = Record::Item(earlier).changed_fields(&record);
         let history = self.record_history(&record)?;
 
         let mut change = RecordChange::fallback(record);
@@ -106,9 +121,11 @@ impl StoreView<'_> {
             .revisions
             .1
             .retain(|field, _| added.contains(field.as_str()));
+
+        // Each value takes the place of the earlier one, whether that overrules head office or gives way to it.
         for (field, revision) in &mut change.revisions.1 {
             if let Some(own) = history.own_revision(field) {
-                *revision = revision.above(own);
+                *revision = own.above(own);
             }
         }
         Ok((!added.is_empty()).then_some(change))

@@ -123,3 +123,25 @@ async fn a_barcode_that_moves_between_two_items_of_one_store_is_not_called_a_mer
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_merge_never_lowers_an_age_that_the_store_has_given_the_chains_item() {
+    for case @ (chains, merged, edited) in iproduct!(["", "18"], [18, 21], [19, 25]) {
+        with_chain(0, async |run| {
+            let [first, second] = BARCODES;
+            let own = format!("item_id,description,price,gtin,age_min\n1,Thing 0,3.00,{first},\n2,Thing 0,3.00,{second},{merged}");
+            run.shops[0].import(&own, run.now_ms);
+            run.start_with("9,Thing 9,1.00,").await;
+
+            run.publish(format!("item_id,description,price,gtin,age_min\n80,Thing 0,3.00,{first},{chains}")).await;
+            run.sync_all().await;
+            run.shops[0].import(&format!("item_id,age_min\n80,{edited}"), run.now_ms);
+            run.sync_all().await;
+
+            run.publish(format!("item_id,gtin\n80,{first};{second}")).await;
+            run.sync_all().await;
+            assert_eq!(run.shops[0].scan(second).unwrap().age_min, Some(edited.max(merged)), "{case:?}");
+        })
+        .await;
+    }
+}
