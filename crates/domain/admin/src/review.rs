@@ -54,6 +54,7 @@ pub(crate) fn review(
     notes.extend(review_categories(&records, applies_defaults, state));
     notes.extend(review_set_apart(&records, state));
     notes.extend(review_archived_parts(&records, state));
+    notes.extend(review_shipped_goods(&records, state));
     notes.extend(companions::review(&change.records, state));
     notes.extend(companions::review_kit_surcharges(&change.records, state));
     notes.dedup();
@@ -290,6 +291,38 @@ fn review_archived_parts(records: &[&Record], state: &dyn AdminState) -> Option<
     let (name, part) = stopped.first()?;
     let count = stopped.len();
     Some(admin::ArchivesPart { count, name, part }.note())
+}
+
+/// Points out that a recall or new terms of sale do not follow the goods that other stores have received.
+fn review_shipped_goods(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
+    let has_new_terms = |new: &Item| {
+        state.item(&new.id).is_some_and(|old| {
+            old.age_min < new.age_min
+                || (&old.tax, old.deposit, &old.selling.linked)
+                    != (&new.tax, new.deposit, &new.selling.linked)
+        })
+    };
+    let changed = BTreeSet::from_iter(records.iter().filter_map(|record| match record {
+        Record::Recall(recall) if !recall.is_lifted() => Some(&recall.item),
+        Record::Item(item) if item.id.is_from_a_store() && has_new_terms(item) => Some(&item.id),
+        _ => None,
+    }));
+    if changed.is_empty() {
+        return None;
+    }
+
+    let shipped = state.shipped_elsewhere(&changed);
+    let note = admin::ShippedElsewhere {
+        count: shipped.iter().map(|(item, _)| item).dedup().count(),
+        name: state.item(&shipped.first()?.0)?.description,
+        stores: shipped
+            .iter()
+            .map(|(_, store)| store)
+            .unique()
+            .take(QUESTIONS_MAX)
+            .join(", "),
+    };
+    Some(note.note())
 }
 
 /// Asks about a new item that is named like a gift card, but would be taxed and load no balance.

@@ -81,6 +81,11 @@ pub trait AdminState: Reference {
         false
     }
 
+    /// Returns each of these items that has been shipped to a store which a change does not reach, with that store's name.
+    fn shipped_elsewhere(&self, _items: &BTreeSet<&ItemId>) -> BTreeSet<(ItemId, String)> {
+        BTreeSet::new()
+    }
+
     /// Returns the number of stores that a change reaches.
     fn store_count(&self) -> usize {
         1

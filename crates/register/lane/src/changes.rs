@@ -8,6 +8,7 @@ mod sample_data;
 pub mod setup;
 mod staff;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use admin::{
@@ -373,6 +374,16 @@ impl AdminState for LaneState<'_, '_> {
 
     fn is_from_head_office(&self, record: &Record) -> bool {
         self.store.defer_error(self.store.is_published(record)) == Some(true)
+    }
+
+    fn shipped_elsewhere(&self, items: &BTreeSet<&ItemId>) -> BTreeSet<(ItemId, String)> {
+        let shipped = self.store.defer_error(self.store.shipped_items());
+
+        // The goods may have left before their item was merged.
+        let current = shipped.into_iter().flatten().filter_map(|(id, store)| {
+            Some(((self as &dyn Reference).current_item(&id)?.id, store))
+        });
+        current.filter(|(id, _)| items.contains(id)).collect()
     }
 
     fn recent_sales(&self, limit: usize) -> Vec<Vec<(ItemId, money::Quantity)>> {

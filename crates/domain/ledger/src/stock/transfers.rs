@@ -4,9 +4,9 @@
 //! cost, and writes off what did not arrive. The chain's transfers out therefore equal its transfers in plus the
 //! items in transit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::Reference;
+use catalog::{ItemId, Reference};
 use i18n::{Note, exception};
 use model::{
     ChainStore, StockBooking, StockTransfer, StockTransferDifference, StockTransferLine,
@@ -20,7 +20,7 @@ use super::value::{Books, Cause};
 use crate::log::apply::Rules;
 use crate::reference::publish::summarize;
 use crate::state::store::decode;
-use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Table};
+use crate::{Entry, ExceptionKind, Result, Rows, Settlement, StoreView, Table};
 
 /// The maximum number of differences that an exception lists.
 const DIFFERENCES_SHOWN: usize = 10;
@@ -81,6 +81,21 @@ impl StoreView<'_> {
             .iter()
             .map(|(key, value)| Ok((String::from_utf8_lossy(key).into_owned(), decode(value)?)));
         times.collect()
+    }
+
+    /// Returns each item that this store has ever shipped, with the name of each receiver. This reads all transfers.
+    pub fn shipped_items(&self) -> Result<BTreeSet<(ItemId, String)>> {
+        let own = self.store()?.map(|it| it.store);
+
+        let mut shipped = BTreeSet::new();
+        for row in Rows::new(self.tables, Table::StockTransfer) {
+            let TransferRecord { transfer, .. } = decode(&row?.1)?;
+            if Some(transfer.from.store) == own {
+                let lines = transfer.shipped_lines().iter();
+                shipped.extend(lines.map(|line| (line.item.clone(), transfer.to.name.clone())));
+            }
+        }
+        Ok(shipped)
     }
 
     /// Returns up to `limit` transfers that are requested or in transit.

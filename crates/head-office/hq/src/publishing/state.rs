@@ -1041,6 +1041,25 @@ impl AdminState for ScopeState<'_> {
         }
     }
 
+    fn shipped_elsewhere(&self, items: &BTreeSet<&ItemId>) -> BTreeSet<(ItemId, String)> {
+        let keys = items
+            .iter()
+            .map(|id| (RecordSection::Items, indexable(&id.0)));
+        let standing = self.or_default(slots::standing(self.tx, &keys.collect_vec()));
+
+        let mut others = self.or_default(ScopeStore::all(self.tx));
+        others.retain(|other| self.stores.iter().all(|it| it.store != other.store));
+
+        let sent = standing.into_values().flatten().filter_map(|write| {
+            let receiver = others
+                .iter()
+                .find(|it| write.scope == PublishScope::Store(it.store))?;
+            matches!(write.record, RecordWrite::Implied(_))
+                .then(|| (ItemId(write.key.1), receiver.name.clone()))
+        });
+        sent.collect()
+    }
+
     fn store_count(&self) -> usize {
         self.stores.len()
     }

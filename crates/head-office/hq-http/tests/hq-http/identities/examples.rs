@@ -4198,3 +4198,39 @@ async fn a_merge_names_an_item_that_a_scheduled_promotion_or_rule_would_miss() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_change_for_only_the_sender_names_the_stores_that_have_its_goods() {
+    for (columns, cells, matters) in [
+        ("age_min", "21", true),
+        ("deposit", "0.05", true),
+        ("recalled_lots,reason", "*,glass", true),
+        ("price", "3.10", false),
+    ] {
+        with_chain(1, async |run| {
+            let item = run.start_with("7,Thing 0,3.00,").await;
+            run.transfer(0, 1, item.clone()).await;
+            run.sync_all().await;
+
+            for scope in [PublishScope::Store(run.shops[0].id()), PublishScope::Chain] {
+                let file = format!("item_id,{columns}\n{},{cells}", item.id);
+                let mut request = PublishRequest::of_files("Ada", rows(&file));
+                request.scopes = vec![scope.clone()];
+                request.dry_run = true;
+
+                let outcome = run.hq.publish(request, run.now_ms).await.unwrap();
+                let is_told = outcome
+                    .preview
+                    .questions
+                    .concat()
+                    .contains("does not follow them");
+                assert_eq!(
+                    is_told,
+                    matters && scope != PublishScope::Chain,
+                    "{columns}"
+                );
+            }
+        })
+        .await;
+    }
+}
