@@ -1043,6 +1043,11 @@ fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
             .map(|name| admin::UnknownName { name }.note()),
     );
 
+    let importer = &current.opening_balances_store;
+    if !importer.is_empty() && *importer != settings.opening_balances_store {
+        notes.push(admin::BALANCES_ADD_UP.note());
+    }
+
     let tiers = &settings.tiers;
     if *tiers != current.tiers
         && tiers.gold_minor.is_some()

@@ -4234,3 +4234,27 @@ async fn a_change_for_only_the_sender_names_the_stores_that_have_its_goods() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn choosing_a_second_store_for_opening_balances_is_questioned() {
+    with_chain(1, async |run| {
+        for (store, is_asked) in [("1", false), ("1", false), ("2", true), ("", true)] {
+            let settings = catalog::Settings {
+                opening_balances_store: store.to_owned(),
+                ..catalog::Settings::default()
+            };
+            let write =
+                RecordWrite::Settings(Box::new(settings), ["opening_balances_store".into()].into());
+
+            let mut request = PublishRequest::new("Ada", Vec::new());
+            request.change.command = AdminCommand::Import(vec![write]);
+            run.submit(request).await;
+            assert_eq!(
+                run.questions.contains("gets both balances"),
+                is_asked,
+                "{store}"
+            );
+        }
+    })
+    .await;
+}
