@@ -204,10 +204,12 @@ fn recalls_an_item(writes: &[RecordWrite], staged: &Staged<'_, '_>) -> Result<bo
         }
 
         if !id.is_from_a_store() {
-            let code = || ItemCode::parse(&id.0).into_iter();
+            if let Ok(code) = ItemCode::parse(&id.0)
+                && state.holder_in_a_store(&code, &id)?.is_some()
+            {
+                return Ok(true);
+            }
             meant.extend(state.ever_numbered(id.number())?);
-            meant.extend(state.holders_in_stores(code())?.into_values().flatten());
-            meant.extend(state.published_holders(code())?.into_values().flatten());
         }
         meant.insert(id);
     }

@@ -4258,3 +4258,24 @@ async fn choosing_a_second_store_for_opening_balances_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_recall_by_a_barcode_that_its_item_has_lost_is_questioned() {
+    with_chain(1, async |run| {
+        let [old, new] = BARCODES;
+        run.start_with(&format!("7,Thing 0,3.00,{old}")).await;
+        for barcode in [old, new] {
+            run.publish(format!("{HEADER}\n80,Thing 0,3.00,{barcode}"))
+                .await
+                .unwrap();
+            run.sync_all().await;
+        }
+
+        for barcode in [old, new] {
+            run.publish(format!("item_id,recalled_lots,reason\n{barcode},*,glass"))
+                .await;
+            assert_eq!(run.questions.contains("match no item"), barcode == old);
+        }
+    })
+    .await;
+}
