@@ -56,6 +56,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         staff::review_last_manager(change, state)?,
         terms::review_partial_adoptions(change, state)?,
         terms::review_local_companions(change, state),
+        terms::review_parts_in_stores(change, state)?,
         terms::review_recalled_adoptions(&items, change, state)?,
         taxes::review_untaxed_adoptions(&items, state),
         numbers::review_taken_codes(&items, state),

@@ -4279,3 +4279,29 @@ async fn a_recall_by_a_barcode_that_its_item_has_lost_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn archiving_an_item_that_a_stores_own_needs_is_questioned() {
+    for (column, cell) in [("kit", "80~ x 3"), ("linked", "80~")] {
+        with_chain(1, async |run| {
+            run.start_with("7,Thing 0,3.00,").await;
+            run.publish(format!("{HEADER}\n80,Thing 5,1.00,\n81,Thing 6,1.00,"))
+                .await;
+            run.sync_all().await;
+
+            let own = format!("item_id,description,price,{column}\n9,Thing 9,2.50,{cell}");
+            run.shops[1].import(&own, run.now_ms);
+            run.sync_all().await;
+
+            for number in [80, 81] {
+                run.publish(format!("item_id,archived\n{number},yes")).await;
+                assert_eq!(
+                    run.questions.contains("needs Thing"),
+                    number == 80,
+                    "{column}"
+                );
+            }
+        })
+        .await;
+    }
+}
