@@ -439,14 +439,24 @@ impl<'a> ScopeState<'a> {
         Ok(holders)
     }
 
+    /// Returns whether the scope is the store that has created an item. Its codes then sell it, whatever the chain sends.
+    fn keeps_its_labels(&self, item: &Item) -> bool {
+        self.is_one_store()
+            && !item.archived
+            && self.sample.is_some_and(|store| store.tag().owns(&item.id))
+    }
+
     /// Reads all items and their codes at once.
     pub fn load_catalog(&self) {
         if self.codes.get().is_some() {
             return;
         }
 
+        let mut items = all!(self, Items, Item);
+        items.sort_by_key(|it| self.keeps_its_labels(it));
+
         let mut codes = BTreeMap::new();
-        for item in all!(self, Items, Item) {
+        for item in items {
             for code in item.codes {
                 codes.insert(code, item.id.clone());
             }
@@ -962,8 +972,10 @@ impl Reference for ScopeState<'_> {
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         let holders = self.or_default(self.past_holders(code)).into_iter();
-        let mut holders = holders.filter_map(|id| self.item(&ItemId(id)));
-        match (holders.find(|item| item.codes.contains(code)), code) {
+        let holders = holders.filter_map(|id| self.item(&ItemId(id)));
+        let current = holders.filter(|item| item.codes.contains(code));
+
+        match (current.min_by_key(|it| !self.keeps_its_labels(it)), code) {
             (None, ItemCode::Internal(id)) => self.item(&id.as_str().into()),
             (holder, _) => holder,
         }

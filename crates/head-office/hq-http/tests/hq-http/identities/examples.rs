@@ -4305,3 +4305,38 @@ async fn archiving_an_item_that_a_stores_own_needs_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_price_for_one_store_reaches_the_item_that_its_code_sells_there() {
+    with_chain(1, async |run| {
+        let [barcode, _] = BARCODES;
+        run.start_with(&format!("7,Thing 0,6.00,{barcode}")).await;
+
+        let weighed =
+            format!("item_id,description,price,gtin,sold_by\n80,Thing 0,6.50,{barcode},lb");
+        let mut request = PublishRequest::of_files("Ada", rows(&weighed));
+        request.change.is_confirmed = true;
+        run.hq.publish(request, run.now_ms).await.unwrap();
+
+        let mut request =
+            PublishRequest::of_files("Ada", rows(&format!("gtin,price\n{barcode},6.90")));
+        request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        run.now_ms += 60_000;
+        run.submit(request).await.unwrap();
+
+        // `Shop::sync` expects a barcode to have one item.
+        let shop = &mut run.shops[0];
+        while let Some((after, publication)) = shop.next_publication(&run.hq, run.now_ms).await {
+            for edit in
+                lane::publication_edits(&publication, after, &shop.view(), run.now_ms).unwrap()
+            {
+                shop.edit(edit, run.now_ms);
+            }
+        }
+        assert_eq!(
+            [barcode, "80"].map(|it| run.price_in(0, it)),
+            [Some(690), Some(650)]
+        );
+    })
+    .await;
+}
