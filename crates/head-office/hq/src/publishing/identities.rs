@@ -126,7 +126,7 @@ pub(super) fn list(names: impl IntoIterator<Item = impl std::fmt::Display>) -> S
 }
 
 /// Leaves out the questions that several stores raise in the same words, and those that nobody would read.
-fn distinct(notes: Vec<Note>) -> impl Iterator<Item = Note> {
+pub(super) fn distinct(notes: Vec<Note>) -> impl Iterator<Item = Note> {
     notes
         .into_iter()
         .unique_by(Note::to_string)

@@ -390,7 +390,30 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
         };
         questions.push(Question(question.note()));
     }
+
+    questions.extend(review_moves(before, state)?);
     state.check().map(|()| questions)
+}
+
+/// Asks about the items that a withdrawal returns to a department which a store's sales bans or other rules do not cover.
+fn review_moves(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
+    let moved = Vec::from_iter(before.iter().filter_map(|record| match record {
+        Record::Item(old) => {
+            let new = state.item(&old.id).filter(|it| !it.archived)?;
+            (old.category() != new.category()).then(|| (old.clone(), admin::regrouped(old, &new)))
+        }
+        _ => None,
+    }));
+    if moved.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let mut notes = Vec::new();
+    for store in &state.stores {
+        let own = state.of_store(store.store)?;
+        notes.extend(admin::review_regrouping(&moved, &own.settings, ""));
+    }
+    Ok(super::identities::distinct(notes).map(Question).collect())
 }
 
 impl HeadOffice {

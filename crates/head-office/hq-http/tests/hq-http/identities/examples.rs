@@ -4340,3 +4340,34 @@ async fn a_price_for_one_store_reaches_the_item_that_its_code_sells_there() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_withdrawal_that_moves_an_item_out_of_a_stores_ban_is_questioned() {
+    with_chain(1, async |run| {
+        run.start_with("7,Thing 0,6.00,").await;
+        run.publish(format!("{HEADER},department\n80,Thing 5,9.00,,Drinks"))
+            .await;
+        let number = run.publish("item_id,department\n80,Wine".to_owned()).await;
+        run.sync_all().await;
+
+        let ban = serde_json::json!({ "goods": { "departments": ["wine"] } });
+        let mut settings = catalog::Settings::clone(&run.shops[1].view().settings());
+        settings.not_sold.push(serde_json::from_value(ban).unwrap());
+        run.shops[1].edit(
+            Edit::new("owner", vec![Record::Settings(settings)]),
+            run.now_ms,
+        );
+        run.sync_all().await;
+
+        let actor = admin::Actor::unrestricted("Ada");
+        let answer = run
+            .hq
+            .withdraw(number.unwrap(), &actor, false, run.now_ms)
+            .await;
+        assert!(
+            matches!(answer, Err(hq::HqError::Question(_))),
+            "{answer:?}"
+        );
+    })
+    .await;
+}
