@@ -4371,3 +4371,24 @@ async fn a_withdrawal_that_moves_an_item_out_of_a_stores_ban_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_deposit_does_not_hide_an_age_check_that_only_one_store_has() {
+    with_chain(1, async |run| {
+        let [one, other] = BARCODES;
+        let own = format!(
+            "{HEADER},deposit,age_min\n1,Thing 0,3.00,{one},0.10,\n2,Thing 1,3.00,{other},,21"
+        );
+        run.shops[0].import(&own, run.now_ms);
+        run.start_with("9,Thing 9,1.00,").await;
+
+        run.publish(format!(
+            "{HEADER}\n80,Thing 0,3.00,{one}\n81,Thing 1,3.00,{other}"
+        ))
+        .await;
+        for named in ["Thing 0. That store keeps", "Thing 1. That store keeps"] {
+            assert!(run.questions.contains(named), "{}", run.questions);
+        }
+    })
+    .await;
+}
