@@ -167,16 +167,18 @@ impl Changes {
     }
 
     /// Saves what a store keeps when it joins a chain. Its taxes overrule the chain's, and its promotions make room.
+    /// Each of the `scheduled` taxes comes with its start.
     pub(crate) async fn keep_on_joining(
         &self,
         actor: &Actor,
-        review: &crate::JoinReview,
+        taxes: Vec<Record>,
+        scheduled: Vec<(u64, Record)>,
+        promotions: Vec<Record>,
     ) -> Answer<()> {
-        let promotions = review.moved_promotions(self.store.core.identity.store);
-        let mut edits = vec![(review.kept_taxes(), None, true), (promotions, None, false)];
+        let mut edits = vec![(taxes, None, true), (promotions, None, false)];
         edits.extend(
-            review
-                .scheduled_taxes()
+            scheduled
+                .into_iter()
                 .map(|(ms, tax)| (vec![tax], Some(ms), true)),
         );
 

@@ -147,7 +147,12 @@ impl request::decisions::Handler for Decisions {
                 ));
             }
             self.changes
-                .keep_on_joining(caller.actor(), &review)
+                .keep_on_joining(
+                    caller.actor(),
+                    review.kept_taxes(),
+                    review.scheduled_taxes().collect(),
+                    review.moved_promotions(self.store.core.identity.store),
+                )
                 .await?;
         }
 
