@@ -2,6 +2,7 @@
 //!
 //! `effect` asks about its size. This module adds the mistakes that have no size, such as a name that matches nothing.
 
+pub(crate) mod dependents;
 mod effect;
 pub(crate) mod neighbors;
 pub(crate) mod regrouping;
@@ -53,10 +54,9 @@ pub(crate) fn review(
     notes.extend(review_new_variants(&records, state));
     notes.extend(review_categories(&records, applies_defaults, state));
     notes.extend(review_set_apart(&records, state));
-    notes.extend(review_archived_parts(&records, state));
     notes.extend(review_shipped_goods(&records, state));
     notes.extend(companions::review(&change.records, state));
-    notes.extend(companions::review_kit_surcharges(&change.records, state));
+    notes.extend(dependents::review(&change.records, state));
     notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {
@@ -260,37 +260,6 @@ fn review_taken_numbers(records: &[&Record], state: &dyn AdminState) -> Option<N
         theirs: &new.description,
     };
     Some(question.note())
-}
-
-/// Asks about archiving a kit's component or a linked item, which stops the sale of the items that need it.
-fn review_archived_parts(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
-    let written = written_items(records);
-
-    let mut archived = written.clone();
-    archived.retain(|id, new| {
-        new.archived && new.replacement().is_none() && state.item(id).is_some_and(|it| !it.archived)
-    });
-    if archived.is_empty() {
-        return None;
-    }
-
-    let mut stopped = Vec::new();
-    state.any_item(&mut |stored| {
-        let item = written.get(&stored.id).copied().unwrap_or(stored);
-        let parts = item.selling.kit.iter().map(|it| &it.item);
-        let mut needed = parts.chain(&item.selling.linked);
-
-        if !item.archived
-            && let Some(part) = needed.find_map(|id| archived.get(id))
-        {
-            stopped.push((item.description.clone(), &part.description));
-        }
-        false
-    });
-
-    let (name, part) = stopped.first()?;
-    let count = stopped.len();
-    Some(admin::ArchivesPart { count, name, part }.note())
 }
 
 /// Points out that a recall or new terms of sale do not follow the goods that other stores have received.

@@ -56,7 +56,6 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         staff::review_last_manager(change, state)?,
         terms::review_partial_adoptions(change, state)?,
         terms::review_local_companions(change, state),
-        terms::review_parts_in_stores(change, state)?,
         terms::review_recalled_adoptions(&items, change, state)?,
         taxes::review_untaxed_adoptions(&items, state),
         numbers::review_taken_codes(&items, state),
@@ -83,6 +82,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         .into_iter()
         .chain(numbers::review_codes_in_stores(&items, change, state)?)
         .chain(terms::review_defaults_in_stores(change, state)?)
+        .chain(terms::review_dependents_in_stores(change, state)?)
         .chain(terms::review_moves(change, state)?)
         .chain(terms::review_variants_in_stores(change, state)?)
         .chain(taxes::review_local_taxes(change, state)?)

@@ -398,50 +398,36 @@ pub(super) fn review_defaults_in_stores(
     Ok(super::distinct(admin::review_own_items(items, before, after)).collect())
 }
 
-/// Asks about archiving items that the stores' own kits contain, or that their own items are linked to.
-pub(super) fn review_parts_in_stores(
+/// Asks about the effect of a change on the stores' own kits, and on their own items that are linked to others.
+pub(super) fn review_dependents_in_stores(
     change: &Change,
     state: &ScopeState<'_>,
-) -> Result<Option<Note>> {
-    let archived = BTreeMap::from_iter(change.records.iter().filter_map(|record| match record {
-        Record::Item(new)
-            if new.archived && state.item(&new.id).is_some_and(|old| !old.archived) =>
-        {
-            Some((&new.id, &new.description))
-        }
-        _ => None,
-    }));
-    if archived.is_empty() || state.stores.len() < 2 {
-        return Ok(None);
+) -> Result<Vec<Note>> {
+    if state.stores.len() < 2 || !admin::concerns_dependents(&change.records, state) {
+        return Ok(Vec::new());
     }
 
-    let mut stopped = Vec::new();
+    let mut notes = Vec::new();
     for store in &state.stores {
         let keys = state.own_items_in(store.store, |_| true)?;
 
+        let mut dependents = Vec::new();
         for record in state.in_stores(keys.into_iter())?.into_values() {
-            let Record::Item(own) = record else {
-                continue;
-            };
-
-            let parts = own.selling.kit.iter().map(|it| &it.item);
-            if let Some(part) = parts
-                .chain(&own.selling.linked)
-                .find_map(|id| archived.get(id))
-                && !state.is_published(RecordSection::Items, &own.id.0)
+            if let Record::Item(mut item) = record
+                && item.selling.companions().next().is_some()
+                && !state.is_published(RecordSection::Items, &item.id.0)
             {
-                stopped.push((format!("{} ({})", own.description, store.name), *part));
+                item.description = format!("{} ({})", item.description, store.name);
+                dependents.push(item);
             }
         }
-    }
-
-    let count = stopped.len();
-    Ok(stopped.first().map(|(name, part)| {
-        i18n::admin::ArchivesPart {
-            count,
-            name,
-            part: *part,
+        if dependents.is_empty() {
+            continue;
         }
-        .note()
-    }))
+
+        let own = state.of_store(store.store)?;
+        notes.extend(admin::review_dependents(&change.records, &dependents, &own));
+        own.check()?;
+    }
+    Ok(distinct(notes).collect())
 }
