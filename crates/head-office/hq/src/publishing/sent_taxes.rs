@@ -96,14 +96,9 @@ fn outdated_taxes(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<OutdatedTax>> {
                 .into_iter()
                 .flatten()
             {
-                // A write that has yet to start would replace the new rate when it does.
-                let has_started =
-                    sent.write.starts.is_none() || slots::start_range(&sent.write).1 <= now_ms;
-
                 if let Some(Record::Tax(old)) = sent.record.apply(None)
                     && let new = old.with_rates_of(&original)
                     && new != old
-                    && has_started
                 {
                     outdated.push(OutdatedTax { sent, old, new });
                 }
@@ -124,6 +119,8 @@ fn publish_current_rates(tx: &Tx<'_>, now_ms: u64) -> Result<()> {
         writes.push(ScopedWrite {
             write: LayerWrite {
                 layer: sent.write.layer,
+                // A write that has yet to start in some store would otherwise replace the new rate there.
+                starts: sent.write.starts.clone(),
                 ..lock.stamp(now_ms)
             },
             record: RecordWrite::Implied(Box::new(Record::Tax(new.clone()))),

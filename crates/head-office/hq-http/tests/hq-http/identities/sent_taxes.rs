@@ -173,3 +173,29 @@ async fn a_receivers_own_rate_does_not_travel_on_with_the_goods() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_tax_follows_its_store_from_the_start_of_a_scheduled_adoption() {
+    with_chain(0, async |run| {
+        let item = run.create_liquor();
+        run.start_with("8,Thing 6,1.00,").await;
+
+        let key = (RecordSection::Items, item.id.0);
+        let writes = run
+            .hq
+            .adoption(run.shops[0].id(), key, PublishScope::Chain, run.now_ms)
+            .await;
+        let start = jiff::Timestamp::from_millisecond(run.now_ms.cast_signed() + 60_000).unwrap();
+
+        let mut request = PublishRequest::new("Ada", Vec::new());
+        request.change.command = AdminCommand::Import(writes.unwrap());
+        request.change.starts = Some(start.strftime("%Y-%m-%dT%H:%M").to_string());
+        run.submit(request).await.unwrap();
+
+        run.now_ms += 120_000;
+        run.save_in(0, liquor("liquor", 13));
+        run.sync_all().await;
+        assert_eq!(rate_in(&run.shops[1]), Rate::from_percent(13));
+    })
+    .await;
+}
