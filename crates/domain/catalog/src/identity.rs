@@ -41,8 +41,7 @@ impl StoreTag {
 
     /// Returns the id of this store's record with a number.
     pub fn id<T: RecordId>(self, number: &str) -> T {
-        let tag = String::from_iter(self.0.map(char::from));
-        T::from(&format!("{number}{SEPARATOR}{tag}"))
+        T::from(&format!("{number}{SEPARATOR}{self}"))
     }
 
     /// Returns whether this store created a record.
@@ -50,6 +49,12 @@ impl StoreTag {
         split(id.text())
             .1
             .is_some_and(|tag| tag.as_bytes() == self.0)
+    }
+}
+
+impl std::fmt::Display for StoreTag {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&String::from_iter(self.0.map(char::from)))
     }
 }
 

@@ -64,7 +64,7 @@ fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>
     } else if let Some(store) = source.sample
         && own.contains(&tax)
     {
-        tax.id = tax.id.of_store(&store.mark());
+        tax.id = tax.id.of_store(store.tag());
         item.tax = tax.id.clone();
     }
 

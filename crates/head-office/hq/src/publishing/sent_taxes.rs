@@ -70,18 +70,9 @@ fn outdated_taxes(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<OutdatedTax>> {
     }
 
     let mut outdated = Vec::new();
-    let by_mark = ScopeStore::all(tx)?
-        .into_iter()
-        .into_group_map_by(|it| it.store.mark());
-    for (mark, stores) in by_mark {
-        // A mark is short, so two stores of a large chain may share it.
-        let [home] = &stores[..] else {
-            continue;
-        };
-        if !sent
-            .keys()
-            .any(|id| id.0.ends_with(&catalog::slugify(&mark)))
-        {
+    for home in ScopeStore::all(tx)? {
+        let tag = home.store.tag();
+        if !sent.keys().any(|id| id.is_of_store(tag)) {
             continue;
         }
 
@@ -92,7 +83,7 @@ fn outdated_taxes(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<OutdatedTax>> {
 
         for original in originals {
             for sent in sent
-                .remove(&original.id.of_store(&mark))
+                .remove(&original.id.of_store(tag))
                 .into_iter()
                 .flatten()
             {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use catalog::{
     Item, ItemId, Layer, LayerWrite, PublishedSlot, Record, RecordId, RecordKey, RecordSection,
-    RecordWrite, Reference, SlotAction, TaxCategory, TaxId,
+    RecordWrite, Reference, SlotAction, StoreTag, TaxCategory, TaxId,
 };
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use money::{Rate, UnitCost};
@@ -303,8 +303,7 @@ struct OwnTaxes {
     /// The taxes whose rates the store has chosen itself.
     chosen: Vec<TaxCategory>,
     usual: Option<TaxId>,
-    /// The store's mark in the ids of its taxes. See [`TaxId::of_store`].
-    mark: String,
+    tag: Option<StoreTag>,
 }
 
 impl OwnTaxes {
@@ -313,8 +312,13 @@ impl OwnTaxes {
             all: store.taxes()?,
             chosen: store.general_tax_candidates()?,
             usual: usual_tax(store)?.map(|it| it.id),
-            mark: store.store()?.map(|it| it.store.mark()).unwrap_or_default(),
+            tag: store.store()?.map(|it| it.store.tag()),
         })
+    }
+
+    /// Returns whether the rest of the chain knows one of this store's taxes under an id.
+    fn is_sent_as(&self, own: &TaxCategory, id: &TaxId) -> bool {
+        self.tag.is_some_and(|tag| own.id.of_store(tag) == *id)
     }
 
     /// Returns whether a tax has come with another store's item, and this store has not changed it.
@@ -326,7 +330,7 @@ impl OwnTaxes {
     fn has_counterpart(&self, sent: &TaxCategory) -> bool {
         self.all
             .iter()
-            .any(|own| own.stands_for(sent) || own.id.of_store(&self.mark) == sent.id)
+            .any(|own| own.stands_for(sent) || self.is_sent_as(own, &sent.id))
     }
 
     /// Returns the store's tax for a published item. Rates differ between stores, so head office may name a tax that
@@ -337,7 +341,7 @@ impl OwnTaxes {
         // Head office sends a store's tax wherever it is named, so it is missing only where it has a counterpart.
         let sent = find(published);
         let counterpart = published.at_home().and_then(|id| find(&id)).filter(|own| {
-            own.id.of_store(&self.mark) == *published || sent.is_none_or(|it| own.stands_for(it))
+            self.is_sent_as(own, published) || sent.is_none_or(|it| own.stands_for(it))
         });
         if let Some(tax) = counterpart.or(sent) {
             return tax.id.clone();

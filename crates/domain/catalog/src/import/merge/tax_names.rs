@@ -322,15 +322,21 @@ impl TaxId {
         self.0 == NO_TAX
     }
 
-    /// Returns the id under which the rest of a chain knows this tax of the store with `mark`. The id itself may mean
+    /// Returns the id under which the rest of a chain knows this tax of a store. The id itself may mean
     /// another tax there, or in a store that joins later. An id that means the same everywhere stays as it is.
     #[must_use]
-    pub fn of_store(&self, mark: &str) -> TaxId {
+    pub fn of_store(&self, store: crate::StoreTag) -> TaxId {
         if self.is_untaxed() || self.at_home().is_some() {
             return self.clone();
         }
 
-        TaxId(slugify(&format!("{self}{STORE_INFIX}{mark}")))
+        TaxId(slugify(&format!("{self}{STORE_INFIX}{store}")))
+    }
+
+    /// Returns whether this is one of a store's taxes, as the rest of its chain knows it.
+    pub fn is_of_store(&self, store: crate::StoreTag) -> bool {
+        self.at_home()
+            .is_some_and(|own| own.of_store(store) == *self)
     }
 
     /// Reverses [`TaxId::of_store`]. Returns `None` for any other id.
