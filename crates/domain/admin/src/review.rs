@@ -7,6 +7,7 @@ mod effect;
 pub(crate) mod neighbors;
 pub(crate) mod regrouping;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
@@ -31,6 +32,8 @@ const PRICED_PROMOTIONS_MAX: usize = 5;
 const JUST_ENDED_MS: u64 = 4 * 24 * 3600 * 1000;
 /// The number of questions that are listed. Any others are only counted.
 const QUESTIONS_MAX: usize = 20;
+/// The number of items that a question names.
+const NAMES_MAX: usize = 10;
 
 /// Reviews a change. `offers` holds its new and changed promotions.
 pub(crate) fn review(
@@ -59,11 +62,7 @@ pub(crate) fn review(
     notes.extend(dependents::review(&change.records, state));
     notes.dedup();
 
-    if notes.len() > QUESTIONS_MAX {
-        let count = notes.split_off(QUESTIONS_MAX).len();
-        notes.push(admin::MoreQuestions { count }.note());
-    }
-    notes.into_iter().map(Question).collect()
+    shortened(notes).into_iter().map(Question).collect()
 }
 
 fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) -> Vec<Note> {
@@ -469,19 +468,52 @@ pub fn has_surcharge(item: &Item) -> bool {
     item.deposit.is_some() || !item.selling.linked.is_empty()
 }
 
-/// Points out the merges in which only the store's item has a minimum age or a surcharge.
-pub fn terms_only_in_store(pairs: &[(Item, Item)]) -> Option<Note> {
-    let mut lacking = pairs.iter().filter(|(own, chains)| {
-        (own.age_min.is_some() && chains.age_min.is_none())
-            || (has_surcharge(own) && !has_surcharge(chains))
-    });
+/// Points out the merges in which only the store's item has a minimum age or a surcharge, with a note for each such term.
+pub fn terms_only_in_store(
+    pairs: &[(Item, Item)],
+    item_of: &dyn Fn(&ItemId) -> Option<Item>,
+) -> Vec<Note> {
+    let mut by_terms = BTreeMap::<_, Vec<&str>>::new();
+    for (own, chains) in pairs {
+        let age = if chains.age_min.is_none() {
+            own.age_min
+        } else {
+            None
+        };
+        let mut terms = Vec::from_iter(age.map(|years| format!("{years}+")));
+        if !has_surcharge(chains) {
+            terms.extend(list_surcharges(own, item_of));
+        }
 
-    let (own, _) = lacking.next()?;
-    let question = admin::TermsOnlyInStore {
-        count: 1 + lacking.count(),
-        name: &own.description,
-    };
-    Some(question.note())
+        if !terms.is_empty() {
+            let names = by_terms
+                .entry((Reverse(age), terms.join(", ")))
+                .or_default();
+            names.push(&own.description);
+        }
+    }
+
+    let notes = by_terms.into_iter().map(|((_, terms), names)| {
+        let names = names.into_iter().sorted().dedup().collect_vec();
+        let more = if names.len() > NAMES_MAX { ", …" } else { "" };
+
+        let note = admin::TermsOnlyInStore {
+            count: names.len(),
+            names: names.iter().take(NAMES_MAX).join(", ") + more,
+            terms,
+        };
+        note.note()
+    });
+    shortened(notes.collect())
+}
+
+/// Replaces the notes that nobody would read with their number.
+fn shortened(mut notes: Vec<Note>) -> Vec<Note> {
+    if notes.len() > QUESTIONS_MAX {
+        let count = notes.split_off(QUESTIONS_MAX).len();
+        notes.push(admin::MoreQuestions { count }.note());
+    }
+    notes
 }
 
 /// Lists an item's tax, minimum age, deposit and linked items in a form that needs no translation, such as
@@ -500,18 +532,19 @@ fn list_sale_terms(
         |it| format!("{} {}", it.name, it.rate),
     );
     let age = item.age_min.map(|years| format!("{years}+"));
+
+    let surcharges = list_surcharges(item, item_of);
+    [tax].into_iter().chain(age).chain(surcharges).join(", ")
+}
+
+fn list_surcharges(item: &Item, item_of: &dyn Fn(&ItemId) -> Option<Item>) -> Vec<String> {
     let deposit = item.deposit.map(|amount| format!("+{amount}"));
     let linked = item.selling.linked.iter().map(|id| match item_of(id) {
         Some(added) => format!("+{} {}", added.exact_price(), added.description),
         None => format!("+#{}", id.number()),
     });
 
-    [tax]
-        .into_iter()
-        .chain(age)
-        .chain(deposit)
-        .chain(linked)
-        .join(", ")
+    deposit.into_iter().chain(linked).collect()
 }
 
 /// Names the changes besides the price that merging each pair's first item into its second makes. `scheduled` has the
@@ -554,11 +587,7 @@ pub fn merge_effects<'a>(
         is_changed.then(|| note.note())
     });
 
-    let mut notes = Vec::from_iter(changed);
-    if notes.len() > QUESTIONS_MAX {
-        let count = notes.split_off(QUESTIONS_MAX).len();
-        notes.push(admin::MoreQuestions { count }.note());
-    }
+    let mut notes = shortened(changed.collect());
 
     let mut by_store = BTreeMap::<_, Vec<&str>>::new();
     for (own, chains) in pairs {

@@ -213,7 +213,8 @@ impl JoinReview {
                 .take_if(|_| !is_stated(&chains.id, "deposit"));
         }
 
-        let lacking = admin::terms_only_in_store(&review.duplicates);
+        let item_of = |id: &ItemId| store.item(id).or_else(|| linked.get(id).cloned());
+        let lacking = admin::terms_only_in_store(&review.duplicates, &item_of);
         for (own, chains) in &mut review.duplicates {
             let id = chains.id.clone();
             admin::keep_unstated_terms(own, chains, &|field| is_stated(&id, field));
@@ -238,7 +239,6 @@ impl JoinReview {
                 .or_else(|| kept_tax(id))
                 .or_else(|| published_tax(id))
         };
-        let item_of = |id: &ItemId| store.item(id).or_else(|| linked.get(id).cloned());
         let scheduled = store.scheduled_items()?;
         review.merge_effects = admin::merge_effects(
             &review.duplicates,

@@ -135,14 +135,7 @@ pub(super) fn review_merges(
         _ => state.item(id),
     };
 
-    // One example must not stand for both a deposit and an age check.
-    let by_age = merged
-        .iter()
-        .cloned()
-        .into_group_map_by(|(own, chains)| own.age_min.filter(|_| chains.age_min.is_none()));
-    let oldest_first = by_age.into_iter().sorted_by_key(|(years, _)| *years).rev();
-    let lacking =
-        Vec::from_iter(oldest_first.filter_map(|(_, pairs)| admin::terms_only_in_store(&pairs)));
+    let lacking = admin::terms_only_in_store(&merged, &item_of);
 
     for (own, chains) in &mut merged {
         // A write leaves out a blank term, and the standard tax of a known item, unless one was published before.
