@@ -313,7 +313,7 @@ fn records_in(state: &ScopeState<'_>, writes: &[ScopedWrite]) -> Result<Vec<Reco
     state.check().map(|()| records)
 }
 
-/// Asks about the items that a withdrawal takes off sale or opens to younger buyers, the people whom it removes, and the
+/// Asks about the items that a withdrawal takes off sale or sells on other terms, the people whom it removes, and the
 /// managers whom it cannot remove. `before` has the records from before the withdrawal, and `state` those after it.
 fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
     if before.len() > LOOKUPS_MAX {
@@ -322,6 +322,7 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
 
     let mut ended = Vec::new();
     let mut unchecked = Vec::new();
+    let mut recharged = Vec::new();
     let mut managers = Vec::new();
     let mut removed = Vec::new();
     for record in before {
@@ -337,6 +338,14 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
                     .is_some_and(|it| it.age_min < old.age_min) =>
             {
                 unchecked.push(&old.description);
+            }
+            Record::Item(old) if let Some(new) = state.item(&old.id) => {
+                let has_same_ids = (&old.tax, old.deposit, &old.selling.linked)
+                    == (&new.tax, new.deposit, &new.selling.linked);
+                if !has_same_ids && !new.archived {
+                    let terms = [old, &new].map(|it| admin::describe_sale_terms(it, state));
+                    recharged.push((&old.description, terms));
+                }
             }
             Record::Employee(old) if !old.left => {
                 if old.is_active_manager() {
@@ -378,6 +387,20 @@ fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
         let count = unchecked.len();
         questions.push(Question(i18n::admin::WithdrawsAge { count, name }.note()));
     }
+
+    // Two ids may name the same tax.
+    recharged.retain(|(_, [old, new])| old != new);
+    if let Some((name, [old, new])) = recharged.first() {
+        let count = recharged.len();
+        let question = i18n::admin::WithdrawsTerms {
+            count,
+            name,
+            old,
+            new,
+        };
+        questions.push(Question(question.note()));
+    }
+
     if let Some(name) = removed.first() {
         let count = removed.len();
         questions.push(Question(i18n::admin::WithdrawsStaff { count, name }.note()));
@@ -419,7 +442,7 @@ fn review_moves(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Questio
 impl HeadOffice {
     /// Withdraws a publication. Each field that it set returns to the value that it would have without it.
     ///
-    /// Unless `is_confirmed`, fails with [`HqError::Question`] if that takes items off sale, lowers an age or cannot remove a manager.
+    /// Unless `is_confirmed`, fails with [`HqError::Question`] if that takes items off sale, changes their terms or removes an employee.
     pub async fn withdraw(
         &self,
         number: u64,
