@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use admin::{AdminState, Question};
-use catalog::{Item, Reference, StatedTerms, TaxId};
+use catalog::{CategoryDefaults, Item, Reference, StatedTerms, TaxId};
 use itertools::Itertools;
 
 use super::scopes::{PublishScope, ScopeStore};
@@ -49,7 +49,14 @@ fn own_terms(chains: &Item, published: &ScopeState<'_>, store: &ScopeState<'_>) 
         || (own.age_min.is_some() && chains.age_min.is_none())
         || (admin::has_surcharge(&own) && !admin::has_surcharge(chains));
 
-    differs.then(|| admin::describe_sale_terms(&own, store))
+    let [ebt, chains_ebt] = [&own, chains].map(|it| CategoryDefaults::of(it).ebt);
+    let has_own_ebt = ebt.or(defaults.ebt) == Some(true) && chains_ebt.is_none();
+
+    if has_own_ebt {
+        Some(format!("{}, EBT", admin::describe_sale_terms(&own, store)))
+    } else {
+        differs.then(|| admin::describe_sale_terms(&own, store))
+    }
 }
 
 /// Points out the taxes that the chain's items have, and that only the older stores know.
@@ -163,7 +170,7 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
 }
 
 impl HeadOffice {
-    /// Returns a warning for each minimum age, deposit or special tax that the older stores have given the chain's items
+    /// Returns a warning for each minimum age, deposit, special tax or EBT term that the older stores have given the chain's items
     /// themselves, and that a new store in `region` would therefore lack. `region` is empty for none.
     pub async fn review_new_store(&self, region: &str, now_ms: u64) -> Result<Vec<Question>> {
         let region = super::indexable(region);

@@ -32,7 +32,7 @@ impl Run {
     }
 
     /// Returns what the first store is told before it joins.
-    async fn review_of_joining(&self) -> String {
+    pub(super) async fn review_of_joining(&self) -> String {
         let shop = &self.shops[0];
         let profile = store_profile(shop.id(), &[SIGNING_LANE]);
         self.hq
@@ -1393,7 +1393,7 @@ async fn a_categorys_default_tax_is_each_stores_own_like_an_items() {
         run.sync_all().await;
 
         let own = catalog::TaxId::from("liquor");
-        let sent = own.of_store(&run.shops[0].id().mark());
+        let sent = own.of_store(run.shops[0].id().tag());
         for tax in [&own, &sent] {
             let text = format!("[categories.spirits]\ntax = \"{tax}\"");
             let file = vec![catalog::FilePart::Settings(text)];
@@ -1663,11 +1663,17 @@ async fn a_withdrawal_asks_before_it_ends_sales_or_leaves_a_manager_in_office() 
             Some("are removed: 1, such as Ada"),
         ),
         ("item_id,age_min\n8,21", Some("lowered or removed: 1")),
+        ("item_id,deposit\n8,0.10", Some("Sales tax 5%, +0.10 to")),
+        ("item_id,linked\n8,6", Some("+1.00 Thing 8 to")),
+        ("item_id,tax\n8,liquor", Some("from Liquor 12% to")),
         ("item_id,price\n8,1.10", None),
     ] {
         with_chain(0, async |run| {
             run.start_with("7,Thing 5,1.00,").await;
-            run.publish(format!("{HEADER}\n8,Thing 7,1.00,")).await;
+            run.publish("tax_id,name,rate\nliquor,Liquor,12".to_owned())
+                .await;
+            run.publish(format!("{HEADER}\n8,Thing 7,1.00,\n6,Thing 8,1.00,"))
+                .await;
             let number = run.publish(file.to_owned()).await.unwrap();
             let actor = admin::Actor::unrestricted("Ada");
 
@@ -2667,6 +2673,7 @@ async fn head_office_hears_of_each_term_that_a_new_store_would_lack() {
         ("age_min", "21", "21+"),
         ("deposit", "0.10", "0.10"),
         ("tax", "t2", "Liquor 12%"),
+        ("ebt_eligible", "yes", "EBT"),
     ] {
         for is_merged in [true, false] {
             with_chain(0, async |run| {
@@ -4373,22 +4380,35 @@ async fn a_withdrawal_that_moves_an_item_out_of_a_stores_ban_is_questioned() {
 }
 
 #[tokio::test]
-async fn a_deposit_does_not_hide_an_age_check_that_only_one_store_has() {
-    with_chain(1, async |run| {
-        let [one, other] = BARCODES;
-        let own = format!(
-            "{HEADER},deposit,age_min\n1,Thing 0,3.00,{one},0.10,\n2,Thing 1,3.00,{other},,21"
-        );
-        run.shops[0].import(&own, run.now_ms);
-        run.start_with("9,Thing 9,1.00,").await;
+async fn a_merge_names_each_item_whose_terms_only_its_store_has() {
+    let [one, other] = BARCODES;
+    let own = format!(
+        "{HEADER},deposit,age_min\n1,Thing 0,3.00,{one},0.10,\n2,Thing 1,3.00,{other},,21\n3,Thing 2,3.00,,,21"
+    );
+    let chains =
+        format!("{HEADER}\n80,Thing 0,3.00,{one}\n81,Thing 1,3.00,{other}\n3,Thing 2,3.00,");
 
-        run.publish(format!(
-            "{HEADER}\n80,Thing 0,3.00,{one}\n81,Thing 1,3.00,{other}"
-        ))
+    for joins_later in [false, true] {
+        with_chain(1, async |run| {
+            run.shops[0].import(&own, run.now_ms);
+
+            let asked = if joins_later {
+                run.shops[1].enroll(&run.hq, run.now_ms).await;
+                run.publish(chains.clone()).await;
+                run.review_of_joining().await
+            } else {
+                run.start_with("9,Thing 9,1.00,").await;
+                run.publish(chains.clone()).await;
+                run.questions.clone()
+            };
+
+            for named in [
+                "(+0.10): 1, namely Thing 0.",
+                "(21+): 2, namely Thing 1, Thing 2.",
+            ] {
+                assert!(asked.contains(named), "{joins_later}: {asked}");
+            }
+        })
         .await;
-        for named in ["Thing 0. That store keeps", "Thing 1. That store keeps"] {
-            assert!(run.questions.contains(named), "{}", run.questions);
-        }
-    })
-    .await;
+    }
 }
