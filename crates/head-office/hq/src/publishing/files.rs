@@ -12,6 +12,7 @@ use catalog::{
 use itertools::Itertools;
 
 use super::PublishScope;
+use super::identities::{recalls_an_item, unrecalled_namesakes};
 use super::plan::held;
 use super::records::indexable_key;
 use super::state::{LOOKUPS_MAX, ScopeState, lookups};
@@ -190,82 +191,6 @@ fn only_in_stores(row: &RowPatch, staged: &Staged<'_, '_>) -> Result<Option<Stri
             ids.iter().sorted().take(IDS_SHOWN).map(ItemId::exact_code).join(", ")
         )
     }))
-}
-
-/// Returns whether one of a row's recalls names an item that some of the scope's stores have.
-fn recalls_an_item(writes: &[RecordWrite], staged: &Staged<'_, '_>) -> Result<bool> {
-    let state = staged.state;
-
-    let mut meant = BTreeSet::new();
-    for (_, id) in writes.iter().map(RecordWrite::key) {
-        let id = ItemId(id);
-        if staged.item(&id).is_some() {
-            return Ok(true);
-        }
-
-        if !id.is_from_a_store() {
-            if let Ok(code) = ItemCode::parse(&id.0)
-                && state.holder_in_a_store(&code, &id)?.is_some()
-            {
-                return Ok(true);
-            }
-            meant.extend(state.ever_numbered(id.number())?);
-        }
-        meant.insert(id);
-    }
-
-    let keys = Vec::from_iter(meant.into_iter().map(|id| (RecordSection::Items, id.0)));
-    let reaches = |scope: &PublishScope| {
-        state.lineage.contains(&scope.to_string())
-            || state.stores.iter().any(|it| it.scopes().contains(scope))
-    };
-    let mut published = state.published_anywhere(&keys)?.into_values().flatten();
-
-    Ok(published.any(|it| it.creates() && reaches(&it.scope))
-        || !state.in_stores(keys.into_iter())?.is_empty())
-}
-
-/// Describes the stores' other goods with the number or the PLU code by which a row recalls one of the scope's items.
-fn unrecalled_namesakes(
-    named: &str,
-    writes: &[RecordWrite],
-    staged: &Staged<'_, '_>,
-) -> Result<Vec<String>> {
-    let Some(recalled) = writes
-        .iter()
-        .find_map(|it| staged.item(&ItemId(it.key().1)))
-    else {
-        return Ok(Vec::new());
-    };
-
-    let state = staged.state;
-    let plu = ItemCode::parse_plu(named).ok();
-    let holders = state.holders_in_stores(plu.clone().into_iter())?;
-    let ids = state
-        .ever_numbered(named)?
-        .into_iter()
-        .chain(holders.into_values().flatten());
-    let found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
-
-    let missed = found.into_values().filter_map(|record| {
-        let Record::Item(own) = record else {
-            return None;
-        };
-
-        let is_named = own.id.number() == named || plu.iter().any(|code| own.codes.contains(code));
-        let sold_as = own.replacement().unwrap_or(&own.id);
-        let is_on_sale = !own.archived || own.replacement().is_some();
-
-        // A recall also reaches whatever has one of its item's barcodes.
-        let is_recalled = *sold_as == recalled.id
-            || own
-                .codes
-                .iter()
-                .any(|it| it.is_universal() && recalled.codes.contains(it));
-
-        (is_named && is_on_sale && !is_recalled).then(|| format!("{} ({named})", own.description))
-    });
-    Ok(missed.collect())
 }
 
 /// Returns the order in which parts are read. Later kinds may refer to earlier ones.
@@ -499,13 +424,14 @@ impl FileWrites {
 
                     let is_recall =
                         row.kind == ImportKind::Recalls && !row.get("recalled_lots").is_empty();
-                    if is_recall && !recalls_an_item(&writes, staged)? {
+                    if is_recall && !recalls_an_item(&writes, staged, staged.state)? {
                         self.unmatched.insert(row.get("item_id").to_owned());
                     } else if is_recall {
                         self.unrecalled.extend(unrecalled_namesakes(
                             row.get("item_id"),
                             &writes,
                             staged,
+                            staged.state,
                         )?);
                     }
 

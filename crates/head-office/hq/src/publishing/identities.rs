@@ -4,6 +4,7 @@
 
 mod merges;
 mod numbers;
+mod recalls;
 mod staff;
 mod taxes;
 mod terms;
@@ -18,7 +19,8 @@ use itertools::Itertools;
 use super::state::ScopeState;
 use crate::Result;
 
-pub(super) use merges::{follow_pending_merges, other_names};
+pub(super) use merges::follow_pending_merges;
+pub(super) use recalls::{other_names, recalls_an_item, unrecalled_namesakes};
 pub(super) use taxes::missing_sent_taxes;
 
 /// The number of different meanings of one id that a question lists.
@@ -59,7 +61,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         terms::review_recalled_adoptions(&items, change, state)?,
         taxes::review_untaxed_adoptions(&items, state),
         numbers::review_taken_codes(&items, state),
-        numbers::review_recalled_numbers(change, state)?,
+        recalls::review_recalled_numbers(change, state)?,
         numbers::review_namesakes(&items, state)?,
         numbers::review_adopted_numbers(&items, state)?,
         numbers::review_taken_numbers(&items, state)?,

@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 
 use admin::{AdminState, Change};
-use catalog::{
-    Item, ItemCode, ItemId, Record, RecordId, RecordSection, RecordWrite, Reference, TaxId,
-};
+use catalog::{Item, ItemId, Record, RecordId, RecordSection, RecordWrite, Reference, TaxId};
 use i18n::Note;
 use itertools::Itertools;
 
@@ -325,43 +323,4 @@ pub(in crate::publishing) fn follow_pending_merges(
         }
     }
     Ok(())
-}
-
-/// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A
-/// number that the scope lacks stands for each store's item with that number.
-pub(in crate::publishing) fn other_names(
-    item: &ItemId,
-    state: &ScopeState<'_>,
-) -> Result<BTreeSet<ItemId>> {
-    let section = RecordSection::Items;
-    let mut meant = vec![item.clone()];
-    if !item.is_from_a_store() && state.item(item).is_none() {
-        meant.extend(state.ever_numbered(item.number())?);
-
-        // A shipped item may have left its PLU code to one of the receiver's.
-        if let Ok(plu) = ItemCode::parse_plu(&item.0) {
-            let holders = state.holders_in_stores([plu.clone()].into_iter())?;
-            let keys = holders.into_values().flatten().map(|id| (section, id.0));
-            for record in state.in_stores(keys)?.into_values() {
-                if let Record::Item(own) = record
-                    && own.label_codes().contains(&plu)
-                {
-                    meant.push(own.id);
-                }
-            }
-        }
-    }
-    meant.retain(ItemId::is_from_a_store);
-
-    let mut names = BTreeSet::new();
-    for (_, record) in state.in_stores(meant.into_iter().map(|id| (section, id.0)))? {
-        if let Record::Item(own) = record {
-            names.extend(own.label_codes().filter_map(ItemCode::recall_key));
-            names.extend(state.copies_of(&own.id)?);
-            names.insert(own.id);
-        }
-    }
-
-    names.remove(item);
-    Ok(names)
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::Change;
 use catalog::{
-    Item, ItemCode, PromotionSection, Recall, Record, RecordId, RecordSection, Reference, fold_text,
+    Item, ItemCode, PromotionSection, Record, RecordId, RecordSection, Reference, fold_text,
 };
 use i18n::Note;
 use itertools::Itertools;
@@ -14,7 +14,7 @@ use crate::Result;
 use crate::publishing::state::ScopeState;
 
 /// Names a store's record and a new one with its id, if they are different things.
-fn clash(own: &Record, new: &Record) -> Option<[String; 2]> {
+pub(super) fn clash(own: &Record, new: &Record) -> Option<[String; 2]> {
     let names = match (own, new) {
         (Record::Item(own), Record::Item(new)) if !own.is_same_goods(new) => {
             [own, new].map(|it| it.description.clone())
@@ -217,42 +217,6 @@ pub(super) fn review_codes_in_stores(
         .note()
     });
     Ok(moved.into_iter().chain(kept).collect())
-}
-
-/// Asks about a recall by a number or a PLU code that stands for different goods in different stores.
-pub(super) fn review_recalled_numbers(
-    change: &Change,
-    state: &ScopeState<'_>,
-) -> Result<Option<Note>> {
-    for record in &change.records {
-        let Record::Recall(Recall { item, .. }) = record else {
-            continue;
-        };
-        if item.is_from_a_store() || state.item(item).is_some() {
-            continue;
-        }
-
-        let number = item.number();
-        let plu = ItemCode::parse_plu(number).ok();
-        let holders = state.holders_in_stores(plu.clone().into_iter())?;
-        let ids = state
-            .ever_numbered(number)?
-            .into_iter()
-            .chain(holders.into_values().flatten());
-
-        let mut found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
-        found.retain(|(_, id), record| {
-            let has_code = |own: &Item| plu.iter().any(|code| own.label_codes().contains(code));
-            catalog::number_in(id) == number || matches!(record, Record::Item(own) if has_code(own))
-        });
-
-        let mut pairs = found.values().array_combinations();
-        if let Some(names) = pairs.find_map(|[one, other]| clash(one, other)) {
-            let names = names.join(", ");
-            return Ok(Some(i18n::admin::RecallsNamesakes { number, names }.note()));
-        }
-    }
-    Ok(None)
 }
 
 /// Points out that an adopted item's number will keep meaning another item of the chain.

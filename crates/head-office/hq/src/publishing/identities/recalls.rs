@@ -1,0 +1,155 @@
+//! Finds the goods that a recall means in single stores, and those that it misses.
+
+use std::collections::BTreeSet;
+
+use admin::Change;
+use catalog::{
+    Item, ItemCode, ItemId, Recall, Record, RecordId, RecordSection, RecordWrite, Reference,
+};
+use i18n::Note;
+use itertools::Itertools;
+
+use super::numbers::clash;
+use crate::publishing::state::ScopeState;
+use crate::{PublishScope, Result};
+
+fn items_in_stores(ids: impl Iterator<Item = ItemId>, state: &ScopeState<'_>) -> Result<Vec<Item>> {
+    let found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
+    let items = found.into_values().filter_map(|record| match record {
+        Record::Item(item) => Some(item),
+        _ => None,
+    });
+    Ok(items.collect())
+}
+
+/// Returns the stores' items that have `label` as their number or as a PLU code, including those that are off sale.
+fn labeled_in_stores(label: &str, state: &ScopeState<'_>) -> Result<Vec<Item>> {
+    let plu = ItemCode::parse_plu(label).ok();
+    let holders = state.holders_in_stores(plu.clone().into_iter())?;
+    let numbered = state.ever_numbered(label)?.into_iter();
+
+    // A shipped item may have left its PLU code to one of the receiver's.
+    let mut items = items_in_stores(numbered.chain(holders.into_values().flatten()), state)?;
+    items.retain(|it| {
+        it.id.number() == label || plu.iter().any(|code| it.label_codes().contains(code))
+    });
+    Ok(items)
+}
+
+/// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A
+/// number that the scope lacks stands for each store's item with that number.
+pub(in crate::publishing) fn other_names(
+    item: &ItemId,
+    state: &ScopeState<'_>,
+) -> Result<BTreeSet<ItemId>> {
+    let meant = if item.is_from_a_store() {
+        items_in_stores([item.clone()].into_iter(), state)?
+    } else if state.item(item).is_none() {
+        labeled_in_stores(item.number(), state)?
+    } else {
+        Vec::new()
+    };
+
+    let mut names = BTreeSet::new();
+    for own in meant.into_iter().filter(|it| it.id.is_from_a_store()) {
+        names.extend(own.label_codes().filter_map(ItemCode::recall_key));
+        names.extend(state.copies_of(&own.id)?);
+        names.insert(own.id);
+    }
+
+    names.remove(item);
+    Ok(names)
+}
+
+/// Asks about a recall by a number or a PLU code that stands for different goods in different stores.
+pub(super) fn review_recalled_numbers(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    for record in &change.records {
+        let Record::Recall(Recall { item, .. }) = record else {
+            continue;
+        };
+        if item.is_from_a_store() || state.item(item).is_some() {
+            continue;
+        }
+
+        let number = item.number();
+        let found = labeled_in_stores(number, state)?;
+        let found = Vec::from_iter(found.into_iter().map(Record::Item));
+
+        let mut pairs = found.iter().array_combinations();
+        if let Some(names) = pairs.find_map(|[one, other]| clash(one, other)) {
+            let names = names.join(", ");
+            return Ok(Some(i18n::admin::RecallsNamesakes { number, names }.note()));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns whether one of a row's recalls names an item that some of the scope's stores have. `staged` has the scope's
+/// records as the earlier rows leave them.
+pub(in crate::publishing) fn recalls_an_item(
+    writes: &[RecordWrite],
+    staged: &dyn Reference,
+    state: &ScopeState<'_>,
+) -> Result<bool> {
+    let mut meant = BTreeSet::new();
+    for (_, id) in writes.iter().map(RecordWrite::key) {
+        let id = ItemId(id);
+        if staged.item(&id).is_some() {
+            return Ok(true);
+        }
+
+        if !id.is_from_a_store() {
+            if let Ok(code) = ItemCode::parse(&id.0)
+                && state.holder_in_a_store(&code, &id)?.is_some()
+            {
+                return Ok(true);
+            }
+            meant.extend(state.ever_numbered(id.number())?);
+        }
+        meant.insert(id);
+    }
+
+    let keys = Vec::from_iter(meant.into_iter().map(|id| (RecordSection::Items, id.0)));
+    let reaches = |scope: &PublishScope| {
+        state.lineage.contains(&scope.to_string())
+            || state.stores.iter().any(|it| it.scopes().contains(scope))
+    };
+    let mut published = state.published_anywhere(&keys)?.into_values().flatten();
+
+    Ok(published.any(|it| it.creates() && reaches(&it.scope))
+        || !state.in_stores(keys.into_iter())?.is_empty())
+}
+
+/// Describes the stores' other goods with the number or the PLU code by which a row recalls one of the scope's items.
+pub(in crate::publishing) fn unrecalled_namesakes(
+    named: &str,
+    writes: &[RecordWrite],
+    staged: &dyn Reference,
+    state: &ScopeState<'_>,
+) -> Result<Vec<String>> {
+    let mut ids = writes.iter().map(|it| ItemId(it.key().1));
+    let Some(recalled) = ids.find_map(|id| staged.item(&id)) else {
+        return Ok(Vec::new());
+    };
+
+    let is_missed = |own: &Item| {
+        let sold_as = own.replacement().unwrap_or(&own.id);
+        let is_on_sale = !own.archived || own.replacement().is_some();
+
+        // A recall also reaches whatever has one of its item's barcodes.
+        let mut barcodes = own.codes.iter().filter(|it| it.is_universal());
+        let is_recalled = *sold_as == recalled.id || barcodes.any(|it| recalled.codes.contains(it));
+
+        is_on_sale && !is_recalled
+    };
+
+    let missed = labeled_in_stores(named, state)?
+        .into_iter()
+        .filter(is_missed);
+    Ok(missed
+        .map(|own| format!("{} ({named})", own.description))
+        .collect())
+}
