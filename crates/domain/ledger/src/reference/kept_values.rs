@@ -59,7 +59,7 @@ impl StoreView<'_> {
 
         let mut required = record.required_fields().iter();
         let has_values = required.all(|field| history.own_revision(field).is_some());
-        history.limit_to_own(&mut record, &self.settings());
+        history.limit_to(None, &mut record, &self.settings());
 
         Ok(match record {
             Record::Item(item) if has_values && !item.archived => Some(item),

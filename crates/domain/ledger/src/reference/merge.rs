@@ -161,7 +161,7 @@ impl StoreView<'_> {
             && let Some(history) = self.defer_error(self.record_history(&record))
             && history.has_published()
         {
-            history.limit_to(layer, &mut record, &self.settings());
+            history.limit_to(Some(layer), &mut record, &self.settings());
         }
         record
     }

@@ -414,17 +414,10 @@ impl RecordHistory {
     }
 
     /// Turns the `record` in effect into the one that a patch to `layer` is merged with. Values of more specific
-    /// layers must not leak into that layer.
-    pub fn limit_to(mut self, layer: Layer, record: &mut Record, settings: &Settings) {
+    /// layers must not leak into that layer. With `None`, only the store's own values remain.
+    pub fn limit_to(mut self, layer: Option<Layer>, record: &mut Record, settings: &Settings) {
         let fields = self.fields(record);
-        self.writes.retain(|it| it.by.layer() <= Some(layer));
-        self.pick_values(record, &fields, settings);
-    }
-
-    /// Turns the `record` in effect into the one that remains if head office withdraws everything.
-    pub fn limit_to_own(mut self, record: &mut Record, settings: &Settings) {
-        let fields = self.fields(record);
-        self.writes.retain(|it| it.by.layer().is_none());
+        self.writes.retain(|it| it.by.layer() <= layer);
         self.pick_values(record, &fields, settings);
     }
 
