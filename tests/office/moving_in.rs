@@ -54,6 +54,18 @@ fn bring_files(browser: &Browser, lane: &Lane) {
     browser.expect_at("/accounting/liabilities", "25.00");
 }
 
+fn recall_an_item(browser: &Browser, lane: &Lane) {
+    for (lots, shown, price) in [("*", "All lots", None), ("", "Recall lifted", Some(2000))] {
+        let file = format!("item_id,recalled_lots,reason\n{BARCODE},{lots},Glass\n");
+        upload(browser, "recalls", &file);
+        browser.expect("Gin");
+        browser.expect(shown);
+
+        browser.click("Import these changes");
+        block_on(expect_price(lane, BARCODE, price));
+    }
+}
+
 fn rename_a_department(browser: &Browser) {
     browser.open("/items/departments?id=liquor");
     browser.submit(&[("Name", "Spirits")], "Save");
@@ -214,6 +226,7 @@ fn an_owner_moves_in_and_joins_a_chain() {
     browser.open(&lane_link(lane));
 
     bring_files(&browser, lane);
+    recall_an_item(&browser, lane);
     rename_a_department(&browser);
     receive_after_a_count(&browser);
     back_up_a_photo(&browser, &store);

@@ -68,10 +68,20 @@ impl Cx {
                     })
                     .collect()
             }
-            Record::Recall(recall) => vec![
-                (String::new(), recall.reason.clone()),
-                (String::new(), recall.lots.join(", ")),
-            ],
+            Record::Recall(recall) if recall.is_lifted() => {
+                vec![(String::new(), t!(self, "import-recall-lifted"))]
+            }
+            Record::Recall(recall) => {
+                let lots = if recall.all_lots {
+                    t!(self, "import-recall-all")
+                } else {
+                    recall.lots.join(", ")
+                };
+                vec![
+                    labeled("recalled_lots", lots),
+                    labeled("reason", recall.reason.clone()),
+                ]
+            }
             Record::Stock { milli, cost, .. } => {
                 let count = milli.map(|milli| labeled("stock", self.number(milli as f64 / 1000.0)));
                 count

@@ -38,7 +38,7 @@ struct Purpose {
     fields: &'static str,
 }
 
-const PURPOSES: [Purpose; 7] = [
+const PURPOSES: [Purpose; 8] = [
     Purpose {
         kind: ImportKind::Items,
         label: "nav-items",
@@ -80,6 +80,12 @@ const PURPOSES: [Purpose; 7] = [
         label: "nav-staff",
         about: "import-about-staff",
         fields: "employee_id name first_name last_name role",
+    },
+    Purpose {
+        kind: ImportKind::Recalls,
+        label: "setting-recalls",
+        about: "import-about-recalls",
+        fields: "item_id recalled_lots reason",
     },
 ];
 

@@ -70,6 +70,8 @@ pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
         "line_total" => "import-line-total",
         "case_size" => "stock-case-units",
         "lot" => "stock-lot",
+        "recalled_lots" => "import-recall-lots",
+        "reason" => "scan-reason",
         "phone" => "customers-phone",
         "email" => "customers-email",
         "points" => "promotions-points",

@@ -174,6 +174,8 @@ fn describe(cx: &Cx, known: &Known, write: &RecordWrite) -> Option<[DataCell; 3]
                 cost,
             })
         }
+        // A recall adds to any earlier one.
+        catalog::RecordSection::Recalls => None,
         _ => return None,
     };
 
@@ -181,9 +183,13 @@ fn describe(cx: &Cx, known: &Known, write: &RecordWrite) -> Option<[DataCell; 3]
         .apply(before.as_ref())
         .filter(|after| Some(after) != before.as_ref())?;
     let name = match &after {
-        Record::Item(item) => &item.description,
+        Record::Item(item) => item.description.as_str(),
         Record::Employee(one) => &one.name,
-        _ => &known.records.items.get(&id.into())?.description,
+        _ => known
+            .records
+            .items
+            .get(&id.into())
+            .map_or(id, |it| &it.description),
     };
     let old = before
         .as_ref()
