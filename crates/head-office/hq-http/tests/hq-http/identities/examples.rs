@@ -566,7 +566,7 @@ async fn an_empty_cell_does_not_end_a_term_that_only_the_store_has() {
         run.adopt(0, other_stores.clone()).await;
         assert!(
             run.questions
-                .contains("All other stores sell the item without"),
+                .contains("All other stores sell these items without"),
             "{}",
             run.questions
         );
@@ -1663,7 +1663,7 @@ async fn a_withdrawal_asks_before_it_ends_sales_or_leaves_a_manager_in_office() 
             Some("are removed: 1, such as Ada"),
         ),
         ("item_id,age_min\n8,21", Some("lowered or removed: 1")),
-        ("item_id,deposit\n8,0.10", Some("Sales tax 5%, +0.10 to")),
+        ("item_id,deposit\n8,0.10", Some("+0.10 to Sales tax")),
         ("item_id,linked\n8,6", Some("+1.00 Thing 8 to")),
         ("item_id,tax\n8,liquor", Some("from Liquor 12% to")),
         ("item_id,price\n8,1.10", None),
