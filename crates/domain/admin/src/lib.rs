@@ -38,8 +38,8 @@ pub use review::dependents::{concerns_dependents, review_dependents};
 pub use review::neighbors::review_neighbors;
 pub use review::regrouping::{regrouped, review_regrouping};
 pub use review::{
-    describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects, review_stock,
-    terms_only_in_store,
+    describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects, review_released_lots,
+    review_stock, terms_only_in_store,
 };
 pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;

@@ -11,8 +11,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    CategoryDefaults, Item, ItemFilter, ItemId, ItemValue, PromotionRecord, Record, RecordId,
-    Reference, Settings, TaxCategory, TaxId,
+    CategoryDefaults, Item, ItemFilter, ItemId, ItemValue, PromotionRecord, Recall, RecallIssuer,
+    Record, RecordId, Reference, Settings, TaxCategory, TaxId,
 };
 use i18n::{Note, admin};
 use itertools::Itertools;
@@ -116,11 +116,60 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
                     is_restricted.then(|| admin::AccessOnlyHere { name: &new.name }.note()),
                 );
             }
+            Record::Recall(recall) if recall.is_lifted() => {
+                notes.extend(review_lift(&recall.item, state))
+            }
             Record::Settings(settings) => notes.extend(review_settings(settings, state)),
             _ => {}
         }
     }
     notes
+}
+
+/// Says what a store releases by lifting its recall of an item, and that head office's stays.
+fn review_lift(id: &ItemId, state: &dyn AdminState) -> Vec<Note> {
+    let records: &dyn Reference = state;
+    let Some(item) = records.current_item(id) else {
+        return Vec::new();
+    };
+
+    let name = &item.description;
+    let (own, published): (Vec<_>, Vec<_>) = records
+        .recalls_of(&item)
+        .partition(|it| it.issuer == RecallIssuer::Store);
+    let stays = published.first().map(|it| {
+        admin::RecallStays {
+            name,
+            reason: &it.reason,
+        }
+        .note()
+    });
+
+    review_released_lots(name, &own)
+        .into_iter()
+        .chain(stays)
+        .collect()
+}
+
+/// Asks before the lots of these recalls of one item go back on sale.
+pub fn review_released_lots(name: &str, released: &[Recall]) -> Option<Note> {
+    if released.is_empty() {
+        return None;
+    }
+
+    let lots = BTreeSet::from_iter(released.iter().flat_map(Recall::listed_lots));
+    let mut reasons = released
+        .iter()
+        .map(|it| &it.reason)
+        .unique()
+        .take(NAMES_MAX);
+    let question = admin::LiftsRecall {
+        name,
+        count: lots.len(),
+        lots: lots.iter().take(QUESTIONS_MAX).join(", "),
+        reasons: reasons.join("; "),
+    };
+    Some(question.note())
 }
 
 /// Asks about a store's promotion that has the id of another one from head office, and would replace it.

@@ -58,7 +58,9 @@ impl RecordKind {
             Record::Tax(_) => Some(RecordKind::Taxes),
             Record::Department(_) => Some(RecordKind::Departments),
             Record::Employee(_) => Some(RecordKind::Employees),
-            Record::Recall(_) => Some(RecordKind::Recalls),
+            Record::Recall(recall) if recall.issuer == crate::RecallIssuer::Store => {
+                Some(RecordKind::Recalls)
+            }
             _ => None,
         }
     }

@@ -412,7 +412,7 @@ impl Record {
             Record::Department(one) => *one = Department::removed(one.id.clone()),
             Record::Promotion(one) => *one = PromotionRecord::removed(&one.id),
             Record::Photo(photo) => *photo = ItemPhoto::removed(photo.item.clone()),
-            Record::Recall(recall) => *recall = crate::Recall::lifted(recall.item.clone()),
+            Record::Recall(recall) => *recall = crate::Recall::lifted_at(&recall.key()),
             _ => {}
         }
         self

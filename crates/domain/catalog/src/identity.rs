@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     CustomerId, Department, DepartmentId, Employee, EmployeeId, Gtin, Item, ItemCode, ItemId,
-    ProductId, Recall, Reference, fold_text,
+    ProductId, Recall, RecallIssuer, Reference, fold_text,
 };
 
 const SEPARATOR: char = '~';
@@ -219,9 +219,12 @@ impl dyn Reference + '_ {
         replacements.take(1 + REPLACEMENTS_MAX).last()
     }
 
-    /// Returns the recalls that concern an item: its own, and those of its barcodes.
+    /// Returns the recalls that concern an item: its own, and those of its barcodes. Head office's come first.
     pub fn recalls_of(&self, item: &Item) -> impl Iterator<Item = Recall> {
-        item.recall_keys().filter_map(|key| self.recall(&key))
+        RecallIssuer::ALL.into_iter().flat_map(move |issuer| {
+            item.recall_keys()
+                .filter_map(move |key| self.recall(&key, issuer))
+        })
     }
 
     /// Returns a recall under each key that its goods have in this store. `recall.item` is an id or a barcode.

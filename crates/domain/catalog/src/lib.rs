@@ -75,7 +75,7 @@ pub use offline_policy::{OfflinePolicy, OfflineRule, ResourceKind};
 pub use people::{Employee, EmployeeId, Role, RoleLimits, TokenScope};
 pub use photo::{ItemPhoto, PhotoDigest, PhotoFile};
 pub use promotion_record::{PromotionRecord, PromotionSection};
-pub use record::{BookVersion, Recall, Record, Reference};
+pub use record::{BookVersion, Recall, RecallIssuer, Record, Reference};
 pub use references::Relink;
 pub use restrictions::{ItemFilter, ReturnPeriod, SalesBan};
 pub use scan::{CodeRules, CouponCode, ScannedCode, ScannedItem, UnitDetails};

@@ -56,8 +56,36 @@ pub enum Record {
     Photo(crate::ItemPhoto),
 }
 
-/// A product recall, which blocks sales of an item or of specific lots. A new recall for an item replaces the
-/// previous one. To cancel a recall, send one that covers no lots.
+/// The party that has issued a recall. Each has its own record for an item, so neither can lift the other's.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RecallIssuer {
+    /// The store itself, or the one that has shipped it the goods.
+    #[default]
+    Store,
+    HeadOffice,
+}
+
+impl RecallIssuer {
+    /// Both issuers, in the order in which their reasons are shown.
+    pub const ALL: [RecallIssuer; 2] = [RecallIssuer::HeadOffice, RecallIssuer::Store];
+
+    /// Ends the keys of head office's recalls. No id or barcode contains it.
+    const HEAD_OFFICE_SUFFIX: char = '\t';
+
+    /// Returns the key of this issuer's recall of an item.
+    pub fn key(self, item: &ItemId) -> String {
+        match self {
+            RecallIssuer::Store => item.0.clone(),
+            RecallIssuer::HeadOffice => format!("{item}{}", Self::HEAD_OFFICE_SUFFIX),
+        }
+    }
+
+    fn is_store(&self) -> bool {
+        *self == RecallIssuer::Store
+    }
+}
+
+/// A product recall, which blocks sales of an item or of specific lots. To lift it, send one that covers no lots.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recall {
     /// The item's id, or a barcode as it is printed, which stands for any item that has it.
@@ -70,6 +98,9 @@ pub struct Recall {
     pub lots: Vec<String>,
     /// The reason, as shown to the cashier and the customer.
     pub reason: String,
+    /// A store sets this as it applies a publication. Files and publications leave it at its default.
+    #[serde(default, skip_serializing_if = "RecallIssuer::is_store")]
+    pub issuer: RecallIssuer,
 }
 
 impl Recall {
@@ -83,7 +114,30 @@ impl Recall {
             all_lots: false,
             lots: Vec::new(),
             reason: String::new(),
+            issuer: RecallIssuer::Store,
         }
+    }
+
+    /// Returns the lifted recall with a [`Recall::key`].
+    pub fn lifted_at(key: &str) -> Recall {
+        match key.strip_suffix(RecallIssuer::HEAD_OFFICE_SUFFIX) {
+            Some(item) => Recall {
+                issuer: RecallIssuer::HeadOffice,
+                ..Recall::lifted(item.into())
+            },
+            None => Recall::lifted(key.into()),
+        }
+    }
+
+    /// Returns the id of this record among a store's recalls.
+    pub fn key(&self) -> String {
+        self.issuer.key(&self.item)
+    }
+
+    /// Lists the recalled lots as a file states them, with `*` for all.
+    pub fn listed_lots(&self) -> impl Iterator<Item = &str> {
+        let all = self.all_lots.then_some("*");
+        all.into_iter().chain(self.lots.iter().map(String::as_str))
     }
 
     /// Returns whether the recall covers nothing.
@@ -184,7 +238,7 @@ pub trait Reference {
         None
     }
 
-    fn recall(&self, _item: &ItemId) -> Option<Recall> {
+    fn recall(&self, _item: &ItemId, _issuer: RecallIssuer) -> Option<Recall> {
         None
     }
 }

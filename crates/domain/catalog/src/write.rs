@@ -60,7 +60,7 @@ impl Record {
             Record::Photo(photo) => (RecordSection::Photos, &*photo.item.0),
             Record::Stock { item, .. } => (RecordSection::Stock, &*item.0),
             Record::Employee(one) => (RecordSection::Employees, &*one.id.0),
-            Record::Recall(recall) => (RecordSection::Recalls, &*recall.item.0),
+            Record::Recall(recall) => return (RecordSection::Recalls, recall.key()),
             Record::Promotion(one) => (RecordSection::Promotions, &*one.id),
             Record::Customer(one) => (RecordSection::Customers, &*one.id.0),
         };
@@ -79,14 +79,14 @@ impl RecordWrite {
     /// The recalls come last: first those that are lifted, then one write with all new lots for each key.
     pub fn expand_recalls(mut writes: Vec<RecordWrite>, store: &dyn Reference) -> Vec<RecordWrite> {
         let mut lifted = BTreeSet::new();
-        let mut recalls = BTreeMap::<ItemId, Recall>::new();
+        let mut recalls = BTreeMap::<String, Recall>::new();
         for write in writes.extract_if(.., |it| matches!(it, RecordWrite::Recall(_))) {
             let RecordWrite::Recall(recall) = write else {
                 continue;
             };
 
             for copy in store.expand_recall(&recall) {
-                let key = copy.item.clone();
+                let key = copy.key();
                 let earlier = recalls.remove(&key);
 
                 if copy.is_lifted() {
@@ -98,7 +98,7 @@ impl RecordWrite {
             }
         }
 
-        let lifted = lifted.into_iter().map(Recall::lifted);
+        let lifted = lifted.iter().map(|key| Recall::lifted_at(key));
         writes.extend(lifted.chain(recalls.into_values()).map(RecordWrite::Recall));
         writes
     }
@@ -142,7 +142,7 @@ impl RecordWrite {
             RecordWrite::Employee(id, _) => (RecordSection::Employees, id.0.clone()),
             RecordWrite::Settings(..) => (RecordSection::Settings, String::new()),
             RecordWrite::Whole(record) | RecordWrite::Implied(record) => record.key(),
-            RecordWrite::Recall(recall) => (RecordSection::Recalls, recall.item.0.clone()),
+            RecordWrite::Recall(recall) => (RecordSection::Recalls, recall.key()),
         }
     }
 

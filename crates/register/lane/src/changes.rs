@@ -289,6 +289,10 @@ impl Reference for LaneState<'_, '_> {
         self.store.item(id)
     }
 
+    fn recall(&self, item: &ItemId, issuer: catalog::RecallIssuer) -> Option<catalog::Recall> {
+        self.store.recall(item, issuer)
+    }
+
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
         self.store.item_by_code(code)
     }

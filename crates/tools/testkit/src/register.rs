@@ -217,9 +217,9 @@ impl Reference for TestCatalog {
         })
     }
 
-    fn recall(&self, id: &ItemId) -> Option<Recall> {
+    fn recall(&self, id: &ItemId, issuer: catalog::RecallIssuer) -> Option<Recall> {
         RECORDS.iter().find_map(|record| match record {
-            Record::Recall(one) if one.item == *id => Some(one.clone()),
+            Record::Recall(one) if one.item == *id && one.issuer == issuer => Some(one.clone()),
             _ => None,
         })
     }

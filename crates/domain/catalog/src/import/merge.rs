@@ -482,7 +482,9 @@ impl Merger {
         }
 
         let item = store.and_then(|store| store.item(&patch.get("item_id").into()));
-        let existing_record = item.as_ref().and_then(|it| store?.recall(&it.id));
+        let existing_record = item
+            .as_ref()
+            .and_then(|it| store?.recall(&it.id, crate::RecallIssuer::Store));
         let recall = reference::recall(patch, existing_record, &mut self.seen)?;
 
         // A store adds the barcodes of the item itself.

@@ -548,7 +548,8 @@ impl StoreView<'_> {
         if let (Some(level), None) = (own.selling.min_stock_milli, chains.selling.min_stock_milli) {
             writes.push(RecordWrite::Item(item.clone(), vec![MinStock(Some(level))]));
         }
-        if let Some(recall) = self.recall(&own.id) {
+        let recalls = catalog::RecallIssuer::ALL.map(|issuer| self.recall(&own.id, issuer));
+        for recall in recalls.into_iter().flatten() {
             writes.extend(duplicate.matches().map(|it| {
                 RecordWrite::Recall(Recall {
                     item: it.id.clone(),

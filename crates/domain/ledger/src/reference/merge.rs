@@ -43,7 +43,7 @@ pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
         Record::Employee(one) => (Table::Employee, one.id.0.as_bytes()),
         Record::Promotion(one) => (Table::Promotions, one.id.as_bytes()),
         Record::Settings(_) => (Table::Settings, SETTINGS_KEY),
-        Record::Recall(recall) => (Table::Recall, recall.item.0.as_bytes()),
+        Record::Recall(recall) => return Some((Table::Recall, recall.key().into_bytes())),
         Record::Photo(photo) => (Table::Photo, photo.item.0.as_bytes()),
         Record::Stock { item, .. } => (Table::Stock, item.0.as_bytes()),
         Record::Customer(_) => return None,
@@ -103,7 +103,7 @@ impl StoreView<'_> {
     pub fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
         match record {
             Record::Employee(one) => Ok(self.employee_in_effect(&one.id)?.map(Record::Employee)),
-            Record::Recall(one) => Ok(self.row(Table::Recall, &one.item.0)?.map(Record::Recall)),
+            Record::Recall(one) => Ok(self.row(Table::Recall, one.key())?.map(Record::Recall)),
             other => self.merged_record(other),
         }
     }
@@ -146,10 +146,11 @@ impl StoreView<'_> {
             Table::Promotions => self.row(table, key)?.map(Record::Promotion),
             Table::Photo => Some(Record::Photo(self.photo(&item())?)),
             Table::Settings => Some(Record::Settings(self.row_or_default(table, key)?)),
-            Table::Recall => Some(Record::Recall(
-                self.row(table, key)?
-                    .unwrap_or_else(|| Recall::lifted(item())),
-            )),
+            Table::Recall => {
+                Some(Record::Recall(self.row(table, key)?.unwrap_or_else(|| {
+                    Recall::lifted_at(&String::from_utf8_lossy(key))
+                })))
+            }
             _ => None,
         })
     }

@@ -528,8 +528,8 @@ impl Reference for StoreView<'_> {
         }
     }
 
-    fn recall(&self, item: &ItemId) -> Option<Recall> {
-        self.look_up(Table::Recall, &item.0)
+    fn recall(&self, item: &ItemId, issuer: catalog::RecallIssuer) -> Option<Recall> {
+        self.look_up(Table::Recall, issuer.key(item))
     }
 }
 

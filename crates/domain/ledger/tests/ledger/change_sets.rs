@@ -422,6 +422,7 @@ fn some_edit(kind: u8, n: u8, store: &TestStore) -> Edit {
             all_lots: n > 3,
             lots: Vec::new(),
             reason: text,
+            issuer: catalog::RecallIssuer::Store,
         }),
         8 => {
             let credential = (n > 3).then(|| Credential::new(&text, [].into()));

@@ -237,6 +237,7 @@ pub fn records() -> Vec<Record> {
             all_lots: false,
             lots: vec!["L7".to_owned()],
             reason: "glass".to_owned(),
+            issuer: catalog::RecallIssuer::Store,
         }),
         Record::Photo(ItemPhoto::removed("1".into())),
     ]

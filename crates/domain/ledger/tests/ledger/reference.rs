@@ -274,11 +274,14 @@ fn recalls_can_be_issued_and_lifted() {
             all_lots,
             lots: lots.iter().map(|lot| (*lot).to_owned()).collect(),
             reason: "glass".to_owned(),
+            issuer: catalog::RecallIssuer::Store,
         })
     };
     let mut check = |record, lot, expected| {
         fixture.change_records(vec![record]);
-        let found = fixture.view().recall(&"1".into());
+        let found = fixture
+            .view()
+            .recall(&"1".into(), catalog::RecallIssuer::Store);
         assert_eq!(found.map(|recall| recall.covers_lot(lot)), expected);
     };
     check(recall(false, &["L7"]), Some("L7"), Some(true));

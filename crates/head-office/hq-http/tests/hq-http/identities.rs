@@ -7,6 +7,7 @@
 mod dependents;
 mod examples;
 mod kept_values;
+mod recalls;
 mod sent_taxes;
 
 use std::collections::{BTreeMap, BTreeSet};

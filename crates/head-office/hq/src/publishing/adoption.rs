@@ -439,10 +439,7 @@ fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
             layer: Layer::Chain,
             ..lock.stamp(now_ms)
         },
-        record: match record.clone() {
-            Record::Recall(recall) => RecordWrite::Recall(recall),
-            other => RecordWrite::Implied(Box::new(other)),
-        },
+        record: RecordWrite::Implied(Box::new(record.clone())),
     }));
     slots::save(tx, &writes, &Standing::new())?;
 

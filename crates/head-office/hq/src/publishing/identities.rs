@@ -85,6 +85,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         .chain(numbers::review_codes_in_stores(&items, change, state)?)
         .chain(terms::review_defaults_in_stores(change, state)?)
         .chain(terms::review_dependents_in_stores(change, state)?)
+        .chain(recalls::review_lifted_recalls(change, state)?)
         .chain(terms::review_moves(change, state)?)
         .chain(terms::review_variants_in_stores(change, state)?)
         .chain(taxes::review_local_taxes(change, state)?)

@@ -29,7 +29,7 @@ pub(super) fn covers(newer: &RecordWrite, older: &RecordWrite) -> bool {
             }),
         ) => (milli.is_some() || count.is_none()) && (cost.is_some() || price.is_none()),
         // The lots of recalls add up.
-        _ if matches!(newer, RecordWrite::Recall(_)) => newer == older,
+        _ if newer.key().0 == RecordSection::Recalls => newer == older,
         // Only a tax is implied again with other values.
         _ if matches!(older, RecordWrite::Implied(_)) => {
             matches!(newer, RecordWrite::Implied(record) if matches!(**record, Record::Tax(_)))

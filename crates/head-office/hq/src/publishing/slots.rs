@@ -174,6 +174,19 @@ pub(super) fn restate(
         .collect())
 }
 
+/// Returns head office's recall that some writes to one record add up to, unless they end by lifting it.
+pub(super) fn published_recall<'a>(
+    writes: impl IntoIterator<Item = &'a ScopedWrite>,
+) -> Option<Recall> {
+    let recalls = writes.into_iter().filter_map(|it| match &it.record {
+        RecordWrite::Recall(recall) if it.is_set() => Some(recall.clone()),
+        _ => None,
+    });
+
+    let all = recalls.reduce(|all, later| all.extended(&later))?;
+    (!all.is_lifted()).then_some(all)
+}
+
 /// Everything that has been written to one record of a store.
 #[derive(Clone, Default)]
 pub(super) struct Slots {
@@ -209,21 +222,30 @@ impl Slots {
         slot_in_effect(own, started, rule).map(|(_, place)| place)
     }
 
-    /// Returns the recall that these writes add up to. The store's own includes whatever it had received by then.
+    /// Returns the lots that these writes have recalled in a store, whoever has issued them.
     pub fn recall(&self, item: &ItemId, now_ms: u64) -> Recall {
-        let (received, own) = match self.own_value(Record::WHOLE, now_ms) {
+        // The store's own recall includes the lots that shipments had brought by then.
+        let (received, mut all) = match self.own_value(Record::WHOLE, now_ms) {
             Some((revision, Record::Recall(own))) => (revision.publication, own.clone()),
             _ => (0, Recall::lifted(item.clone())),
         };
 
-        let later = self
+        for write in self
             .published
             .iter()
-            .filter(|it| it.is_set() && it.write.origin > received);
-        later.fold(own, |all, write| match &write.record {
-            RecordWrite::Recall(more) => all.extended(more),
-            _ => all,
-        })
+            .filter(|it| it.write.origin > received)
+        {
+            if let RecordWrite::Implied(record) = &write.record
+                && let Record::Recall(shipped) = &**record
+            {
+                all = all.extended(shipped);
+            }
+        }
+
+        match published_recall(&self.published) {
+            Some(published) => all.extended(&published),
+            None => all,
+        }
     }
 
     /// Returns the complete record that is in effect, or `None` if the store has none.

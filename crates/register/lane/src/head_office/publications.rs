@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use catalog::{
-    Item, ItemId, Layer, LayerWrite, PublishedSlot, Record, RecordId, RecordKey, RecordSection,
-    RecordWrite, Reference, SlotAction, StoreTag, TaxCategory, TaxId,
+    Item, ItemId, Layer, LayerWrite, PublishedSlot, Recall, RecallIssuer, Record, RecordId,
+    RecordKey, RecordSection, RecordWrite, Reference, SlotAction, StoreTag, TaxCategory, TaxId,
 };
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use money::{Rate, UnitCost};
@@ -127,6 +127,8 @@ fn add_group(
     let mut implied = Vec::new();
     let mut introduced = Vec::new();
     let mut rejected = Vec::new();
+
+    let writes = writes.into_iter().map(with_issuer).collect();
     for mut write in RecordWrite::expand_recalls(writes, &store) {
         let key = write.key();
         let before = store.record(&key)?.map(|record| store.in_layer(record));
@@ -206,6 +208,22 @@ fn add_group(
         )?;
     }
     staged.add(slot, complete, now_ms)
+}
+
+/// Marks a published recall as head office's. One that only comes with a shipment is the store's to lift.
+fn with_issuer(write: RecordWrite) -> RecordWrite {
+    if write.key().0 != RecordSection::Recalls {
+        return write;
+    }
+
+    let issuer = match write {
+        RecordWrite::Implied(_) => RecallIssuer::Store,
+        _ => RecallIssuer::HeadOffice,
+    };
+    match write.apply(None) {
+        Some(Record::Recall(recall)) => RecordWrite::Recall(Recall { issuer, ..recall }),
+        _ => write,
+    }
 }
 
 fn is_another_stores((section, id): &RecordKey, store: &dyn Reference) -> bool {

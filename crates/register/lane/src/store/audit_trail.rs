@@ -99,9 +99,12 @@ pub(crate) fn record_changes(
             Record::Employee(new) => {
                 diff.compare_record("employee", &new.id.0, store.employee(&new.id), new)
             }
-            Record::Recall(new) => {
-                diff.compare_record("recall", &new.item.0, store.recall(&new.item), new)
-            }
+            Record::Recall(new) => diff.compare_record(
+                "recall",
+                &new.item.0,
+                store.recall(&new.item, new.issuer),
+                new,
+            ),
             Record::Stock { item, milli, .. } => {
                 if let Some((old, milli)) = store.tracked_stock_milli(item)?.zip(*milli) {
                     diff.compare_record("stock in thousandths of", &item.0, Some(old), &milli);

@@ -214,8 +214,8 @@ impl Reference for Numbered<'_> {
         self.store.has_stock(&self.item_id(&number.0))
     }
 
-    fn recall(&self, number: &ItemId) -> Option<Recall> {
-        let recall = self.store.recall(&self.item_id(&number.0))?;
+    fn recall(&self, number: &ItemId, issuer: crate::RecallIssuer) -> Option<Recall> {
+        let recall = self.store.recall(&self.item_id(&number.0), issuer)?;
         Some(Recall {
             item: number.clone(),
             ..recall

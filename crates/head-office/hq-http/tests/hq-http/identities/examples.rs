@@ -442,7 +442,9 @@ async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
             for shop in &run.shops {
                 let sold = shop.scan(BARCODES[0]).unwrap();
                 assert_eq!(
-                    shop.view().recall(&sold.id).map(|it| it.lots),
+                    shop.view()
+                        .recall(&sold.id, catalog::RecallIssuer::HeadOffice)
+                        .map(|it| it.lots),
                     Some(vec!["L7".to_owned()])
                 );
             }
@@ -3418,7 +3420,13 @@ async fn each_barcode_of_a_stores_item_sells_the_chains_item_that_has_it() {
                 );
 
                 let is_merged_at_once = is_joining || files.len() == 1;
-                assert!(!is_merged_at_once || run.shops[0].view().recall(&sold.id).is_some());
+                assert!(
+                    !is_merged_at_once
+                        || run.shops[0]
+                            .view()
+                            .recall(&sold.id, catalog::RecallIssuer::Store)
+                            .is_some()
+                );
             }
         })
         .await;

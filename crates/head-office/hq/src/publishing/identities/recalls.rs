@@ -9,7 +9,9 @@ use catalog::{
 use i18n::Note;
 use itertools::Itertools;
 
+use super::distinct;
 use super::numbers::clash;
+use crate::publishing::slots::published_recall;
 use crate::publishing::state::ScopeState;
 use crate::{PublishScope, Result};
 
@@ -85,6 +87,41 @@ pub(super) fn review_recalled_numbers(
         }
     }
     Ok(None)
+}
+
+/// Names the lots that lifting a recall releases. They may come from several recalls, and from other scopes.
+pub(super) fn review_lifted_recalls(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
+    let mut notes = Vec::new();
+    for record in &change.records {
+        let lifted = match record {
+            Record::Recall(recall) if recall.is_lifted() => &recall.item,
+            _ => continue,
+        };
+
+        let item = state.item(lifted);
+        let mut names = other_names(lifted, state)?;
+        names.insert(lifted.clone());
+        names.extend(
+            item.iter()
+                .flat_map(|it| &it.codes)
+                .filter_map(ItemCode::recall_key),
+        );
+
+        let keys = Vec::from_iter(names.into_iter().map(|id| (RecordSection::Recalls, id.0)));
+        let standing = state.published_anywhere(&keys)?;
+
+        let mut released = Vec::new();
+        for (writes, store) in standing.values().cartesian_product(&state.stores) {
+            let scopes = store.scopes();
+            released.extend(published_recall(
+                writes.iter().filter(|it| scopes.contains(&it.scope)),
+            ));
+        }
+
+        let name = item.as_ref().map_or(lifted.number(), |it| &it.description);
+        notes.extend(admin::review_released_lots(name, &released));
+    }
+    Ok(distinct(notes).collect())
 }
 
 /// Returns whether one of a row's recalls names an item that some of the scope's stores have. `staged` has the scope's

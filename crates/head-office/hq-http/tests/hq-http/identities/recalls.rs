@@ -1,0 +1,123 @@
+//! Lets a store and head office recall and release the same goods in every order.
+
+use itertools::Itertools;
+
+use super::*;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Issuer {
+    Store,
+    HeadOffice,
+}
+
+fn is_recalled(shop: &Shop, lot: &str) -> bool {
+    let store: &dyn Reference = &shop.view();
+    let item = shop.scan("7").unwrap();
+    store.recalls_of(&item).any(|it| it.covers_lot(Some(lot)))
+}
+
+impl Run {
+    async fn recall(&mut self, issuer: Issuer, lots: &str) {
+        let file = format!("item_id,recalled_lots,reason\n{},{lots},glass", BARCODES[0]);
+
+        match issuer {
+            Issuer::Store => {
+                let mut plan = ImportPlan::default();
+                let store = self.shops[0].view();
+                Import::new(
+                    file.as_bytes(),
+                    None,
+                    Currency::USD,
+                    Box::new(str::to_owned),
+                )
+                .read_into(&mut plan, &store, usize::MAX);
+
+                let writes = plan.writes.into_values().flatten().collect();
+                let writes = RecordWrite::expand_recalls(writes, &store);
+                self.shops[0].write(writes, self.now_ms);
+            }
+            Issuer::HeadOffice => _ = self.publish(file).await,
+        }
+        self.sync_all().await;
+    }
+}
+
+#[tokio::test]
+async fn only_its_issuer_lifts_a_recall() {
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    enum Step {
+        Recall(Issuer),
+        Lift(Issuer),
+        Merge,
+    }
+    use Issuer::{HeadOffice, Store};
+    use Step::{Lift, Merge, Recall};
+
+    let steps = [
+        Recall(Store),
+        Recall(HeadOffice),
+        Lift(Store),
+        Lift(HeadOffice),
+        Merge,
+    ];
+    let place = |order: &[Step], step| order.iter().position(|it| *it == step);
+    let orders = steps.into_iter().permutations(steps.len()).filter(|order| {
+        [Store, HeadOffice]
+            .into_iter()
+            .all(|it| place(order, Recall(it)) < place(order, Lift(it)))
+    });
+
+    for order in orders {
+        with_chain(1, async |run| {
+            run.start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+                .await;
+
+            let mut recalled = Vec::new();
+            for &step in &order {
+                match step {
+                    Recall(issuer) => {
+                        run.recall(issuer, &format!("{issuer:?}")).await;
+                        recalled.push(issuer);
+                    }
+                    Lift(issuer) => {
+                        run.recall(issuer, "").await;
+                        recalled.retain(|it| *it != issuer);
+                    }
+                    Merge => {
+                        let row = format!("80,Thing 0,3.00,{}", BARCODES[0]);
+                        run.publish(format!("item_id,description,price,gtin\n{row}"))
+                            .await;
+                        run.sync_all().await;
+                    }
+                }
+
+                for issuer in [Store, HeadOffice] {
+                    assert_eq!(
+                        is_recalled(&run.shops[0], &format!("{issuer:?}")),
+                        recalled.contains(&issuer),
+                        "{issuer:?} after {step:?} in {order:?}"
+                    );
+                }
+            }
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn lifting_a_recall_names_the_lots_of_every_scope_that_it_releases() {
+    with_chain(1, async |run| {
+        run.start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+            .await;
+        run.recall(Issuer::HeadOffice, "L1").await;
+
+        let file = format!("item_id,recalled_lots,reason\n{},L2,mold", BARCODES[0]);
+        let mut request = PublishRequest::of_files("Ada", rows(&file));
+        request.scopes = vec![PublishScope::Store(run.shops[2].id())];
+        run.submit(request).await.unwrap();
+
+        run.recall(Issuer::HeadOffice, "").await;
+        assert!(run.questions.contains("L1, L2"), "{}", run.questions);
+    })
+    .await;
+}
