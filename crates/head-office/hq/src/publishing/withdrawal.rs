@@ -1,25 +1,25 @@
 //! Withdraws publications.
 
+mod review;
+
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::{Actor, AdminState, Permit, Question};
+use admin::{Actor, Permit};
 use catalog::{
-    Employee, ItemId, ItemValue, LayerWrite, Record, RecordField, RecordId, RecordSection,
-    RecordWrite, Reference,
+    ItemId, ItemValue, LayerWrite, Record, RecordField, RecordId, RecordSection, RecordWrite,
 };
-use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use self::review::Review;
 use super::log::{PublicationLock, PublicationPurpose, PublicationSummary};
 use super::records::{covers, is_permanent};
 use super::scopes::{ScopeStore, unpack};
 use super::slots::{self, ScopedWrite};
-use super::state::{LOOKUPS_MAX, ScopeState};
 use super::{PublishScope, PublishedChange, indexable};
 use crate::access::authorize;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result, bail};
+use crate::{HeadOffice, Result, bail};
 
 /// The result of withdrawing a publication.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -299,150 +299,10 @@ fn withdraw_later_edits(
     }
 }
 
-/// Returns the records that these writes are about, as a scope has them now.
-fn records_in(state: &ScopeState<'_>, writes: &[ScopedWrite]) -> Result<Vec<Record>> {
-    let keys = BTreeSet::from_iter(writes.iter().map(|it| &it.key));
-    if keys.len() > LOOKUPS_MAX {
-        state.load_catalog();
-    }
-
-    let records = Vec::from_iter(
-        keys.into_iter()
-            .filter_map(|(section, id)| state.find(*section, id)),
-    );
-    state.check().map(|()| records)
-}
-
-/// Asks about the items that a withdrawal takes off sale or sells on other terms, the people whom it removes, and the
-/// managers whom it cannot remove. `before` has the records from before the withdrawal, and `state` those after it.
-fn review(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
-    if before.len() > LOOKUPS_MAX {
-        state.load_catalog();
-    }
-
-    let mut ended = Vec::new();
-    let mut unchecked = Vec::new();
-    let mut recharged = Vec::new();
-    let mut managers = Vec::new();
-    let mut removed = Vec::new();
-    for record in before {
-        match record {
-            Record::Item(old)
-                if !old.archived && state.item(&old.id).is_none_or(|it| it.archived) =>
-            {
-                ended.push(old);
-            }
-            Record::Item(old)
-                if state
-                    .item(&old.id)
-                    .is_some_and(|it| it.age_min < old.age_min) =>
-            {
-                unchecked.push(&old.description);
-            }
-            Record::Item(old) if let Some(new) = state.item(&old.id) => {
-                let has_same_ids = (&old.tax, old.deposit, &old.selling.linked)
-                    == (&new.tax, new.deposit, &new.selling.linked);
-                if !has_same_ids && !new.archived {
-                    let terms = [old, &new].map(|it| admin::describe_sale_terms(it, state));
-                    recharged.push((&old.description, terms));
-                }
-            }
-            Record::Employee(old) if !old.left => {
-                if old.is_active_manager() {
-                    managers.push(&old.name);
-                }
-                if state.employee(&old.id).is_none_or(|it| it.left) {
-                    removed.push(&old.name);
-                }
-            }
-            _ => {}
-        }
-    }
-
-    let mut unmanaged = Vec::new();
-    if !managers.is_empty() {
-        for store in &state.stores {
-            let own = state.of_store(store.store)?;
-            if !own.employees().iter().any(Employee::is_active_manager) {
-                unmanaged.push(&store.name);
-            }
-            own.check()?;
-        }
-    }
-
-    let mut questions = Vec::new();
-    if let Some(name) = ended.first().map(|it| &it.description) {
-        let count = ended.len();
-        questions.push(Question(i18n::admin::WithdrawsItems { count, name }.note()));
-    }
-
-    let merged = state.merged_into(ended.iter().map(|it| &it.id))?;
-    if let Some(name) = merged.iter().min() {
-        let count = merged.len();
-        questions.push(Question(
-            i18n::admin::WithdrawalKeepsMerges { count, name }.note(),
-        ));
-    }
-    if let Some(name) = unchecked.first() {
-        let count = unchecked.len();
-        questions.push(Question(i18n::admin::WithdrawsAge { count, name }.note()));
-    }
-
-    // Two ids may name the same tax.
-    recharged.retain(|(_, [old, new])| old != new);
-    if let Some((name, [old, new])) = recharged.first() {
-        let count = recharged.len();
-        let question = i18n::admin::WithdrawsTerms {
-            count,
-            name,
-            old,
-            new,
-        };
-        questions.push(Question(question.note()));
-    }
-
-    if let Some(name) = removed.first() {
-        let count = removed.len();
-        questions.push(Question(i18n::admin::WithdrawsStaff { count, name }.note()));
-    }
-    if !unmanaged.is_empty() {
-        let question = i18n::admin::LastManager {
-            count: unmanaged.len(),
-            stores: unmanaged.iter().join(", "),
-            names: managers.iter().join(" / "),
-        };
-        questions.push(Question(question.note()));
-    }
-
-    questions.extend(review_moves(before, state)?);
-    state.check().map(|()| questions)
-}
-
-/// Asks about the items that a withdrawal returns to a department which a store's sales bans or other rules do not cover.
-fn review_moves(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Question>> {
-    let moved = Vec::from_iter(before.iter().filter_map(|record| match record {
-        Record::Item(old) => {
-            let new = state.item(&old.id).filter(|it| !it.archived)?;
-            (old.category() != new.category()).then(|| (old.clone(), admin::regrouped(old, &new)))
-        }
-        _ => None,
-    }));
-    if moved.is_empty() {
-        return Ok(Vec::new());
-    }
-
-    let mut notes = Vec::new();
-    for store in &state.stores {
-        let own = state.of_store(store.store)?;
-        notes.extend(admin::review_regrouping(&moved, &own.settings, ""));
-    }
-    Ok(super::identities::distinct(notes).map(Question).collect())
-}
-
 impl HeadOffice {
     /// Withdraws a publication. Each field that it set returns to the value that it would have without it.
     ///
-    /// Unless `is_confirmed`, fails with [`HqError::Question`] if that takes items off sale, changes their terms or removes an employee.
+    /// Unless `is_confirmed`, fails with [`crate::HqError::Question`] if that changes more than prices, names and promotions.
     pub async fn withdraw(
         &self,
         number: u64,
@@ -498,28 +358,19 @@ impl HeadOffice {
                 );
             }
 
-            let mut before = Vec::new();
-            if !is_confirmed {
-                for scope in &summary.scopes {
-                    before.push((
-                        scope,
-                        records_in(&ScopeState::load(tx, scope, now_ms)?, &void)?,
-                    ));
-                }
-            }
+            let review = if is_confirmed {
+                None
+            } else {
+                Some(Review::start(tx, &summary.scopes, &void, now_ms)?)
+            };
 
             let stamp = lock.stamp(now_ms);
             mark_withdrawn(tx, &void, stamp.origin)?;
             let edits = withdraw_later_edits(tx, &void, stamp.origin)?;
 
             // An error rolls the transaction back.
-            let mut questions = Vec::new();
-            for (scope, records) in before {
-                questions.extend(review(&records, &ScopeState::load(tx, scope, now_ms)?)?);
-            }
-            questions.dedup();
-            if !questions.is_empty() {
-                return Err(HqError::Question(questions));
+            if let Some(review) = review {
+                review.finish(tx, now_ms)?;
             }
 
             let repeated_by = repeating_publications(tx, &void)?;
