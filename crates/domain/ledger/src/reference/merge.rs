@@ -362,6 +362,7 @@ impl Rules<'_> {
         let mut new_departments = BTreeSet::new();
         let mut named_taxes = BTreeSet::new();
         let mut needed_taxes = BTreeMap::new();
+        let mut earlier_units = BTreeMap::new();
         let mut settings = self.view().settings();
         let is_first_publication = matches!(source, ChangeSource::Publication { after: 0, .. });
 
@@ -475,6 +476,12 @@ impl Rules<'_> {
                     );
                 }
 
+                if let (Some(Record::Item(old)), Some(_)) = (&old, &change.published)
+                    && old.sold_by != item.sold_by
+                {
+                    earlier_units.entry(item.id.clone()).or_insert(old.sold_by);
+                }
+
                 let has_new_codes =
                     !matches!(&old, Some(Record::Item(old)) if old.codes == item.codes);
                 if has_new_codes && change.published.is_some() {
@@ -509,6 +516,18 @@ impl Rules<'_> {
             {
                 self.apply_conflict_rules(&new)?;
                 settings = new.into();
+            }
+        }
+
+        // A withdrawal takes several steps, and only its result counts.
+        for (id, unit) in earlier_units {
+            let store = self.view();
+            if let Some(item) = store.item(&id)
+                && item.sold_by != unit
+                && store.has_stock(&id)
+            {
+                let name = &item.description;
+                notices.insert(0, i18n::admin::UnitChanged { name }.note());
             }
         }
 

@@ -9,6 +9,7 @@ mod examples;
 mod kept_values;
 mod recalls;
 mod sent_taxes;
+mod withdrawals;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::AssertUnwindSafe;
