@@ -37,6 +37,7 @@ pub use products::ProductFields;
 pub use review::dependents::{concerns_dependents, review_dependents};
 pub use review::neighbors::review_neighbors;
 pub use review::regrouping::{regrouped, review_regrouping};
+pub use review::reversal::review_reversal;
 pub use review::{
     describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects, review_released_lots,
     review_stock, terms_only_in_store,

@@ -6,6 +6,7 @@ pub(crate) mod dependents;
 mod effect;
 pub(crate) mod neighbors;
 pub(crate) mod regrouping;
+pub(crate) mod reversal;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -544,16 +545,21 @@ pub fn terms_only_in_store(
 
     let notes = by_terms.into_iter().map(|((_, terms), names)| {
         let names = names.into_iter().sorted().dedup().collect_vec();
-        let more = if names.len() > NAMES_MAX { ", …" } else { "" };
 
         let note = admin::TermsOnlyInStore {
             count: names.len(),
-            names: names.iter().take(NAMES_MAX).join(", ") + more,
+            names: list(&names),
             terms,
         };
         note.note()
     });
     shortened(notes.collect())
+}
+
+/// Lists the first few names.
+fn list(names: &[impl std::fmt::Display]) -> String {
+    let more = if names.len() > NAMES_MAX { ", …" } else { "" };
+    names.iter().take(NAMES_MAX).join(", ") + more
 }
 
 /// Replaces the notes that nobody would read with their number.

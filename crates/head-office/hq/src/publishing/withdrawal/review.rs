@@ -1,26 +1,19 @@
 //! Asks before a withdrawal changes more than prices, names and promotions.
 //!
-//! Nobody sees the values that come back, as they would in a file or a form. Each record is therefore compared before and
-//! after the withdrawal, and any field that is not known to be harmless raises a question.
+//! This adds what only a chain has to [`admin::review_reversal`].
 
 use std::collections::BTreeSet;
 
 use admin::{AdminState, Question};
-use catalog::{Employee, Item, ItemId, ItemValue, Record, RecordKey, Reference};
+use catalog::{Employee, Item, ItemId, Record, RecordKey, Reference};
 use i18n::Note;
 use itertools::Itertools;
 
-use crate::publishing::identities::{distinct, list};
+use crate::publishing::identities::distinct;
 use crate::publishing::slots::ScopedWrite;
 use crate::publishing::state::{LOOKUPS_MAX, ScopeState};
 use crate::sql::Tx;
 use crate::{HqError, PublishScope, Result};
-
-const HARMLESS_FIELDS: [&str; 3] = ItemValue::fields(["description", Record::PRICE, "brand"]);
-/// The fields that have a question of their own.
-const NAMED_FIELDS: [&str; 4] = ItemValue::fields(["tax", "age_min", "deposit", "linked"]);
-/// The number of items whose unit is asked about one by one.
-const UNITS_NAMED_MAX: usize = 10;
 
 /// The records that a withdrawal is about to change, as each scope has them.
 pub(super) struct Review(Vec<(PublishScope, Vec<Record>)>);
@@ -68,7 +61,20 @@ impl Review {
 
             notes.extend(review_items(&before, &state)?);
             notes.extend(review_staff(&before, &state)?);
-            notes.extend(before.iter().filter_map(|old| review_other(old, &state)));
+
+            let pairs = before.into_iter().filter_map(|old| {
+                let (section, id) = old.key();
+                Some((old, state.find(section, &id)?))
+            });
+            let pairs = pairs.collect_vec();
+            notes.extend(admin::review_reversal(&pairs, &state));
+
+            if pairs
+                .iter()
+                .any(|(old, new)| matches!(old, Record::Settings(_)) && old != new)
+            {
+                notes.push(i18n::admin::WITHDRAWS_SETTINGS.note());
+            }
             state.check()?;
         }
 
@@ -93,7 +99,6 @@ fn records_in(state: &ScopeState<'_>, keys: &BTreeSet<&RecordKey>) -> Result<Vec
 
 fn review_items(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let mut ended = Vec::new();
-    let mut restored = Vec::new();
     let mut edited = Vec::new();
     for record in before {
         let Record::Item(old) = record else {
@@ -103,8 +108,7 @@ fn review_items(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> 
         match (old.archived, state.item(&old.id).filter(|it| !it.archived)) {
             (false, None) => ended.push(old),
             (false, Some(new)) => edited.push((old, new)),
-            (true, Some(_)) => restored.push(&old.description),
-            (true, None) => {}
+            (true, _) => {}
         }
     }
 
@@ -120,78 +124,8 @@ fn review_items(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> 
         notes.push(i18n::admin::WithdrawalKeepsMerges { count, name }.note());
     }
 
-    if !restored.is_empty() {
-        let (count, names) = (restored.len(), list(restored));
-        notes.push(i18n::admin::WithdrawalRestoresItems { count, names }.note());
-    }
-
-    notes.extend(review_terms(&edited, state));
     notes.extend(review_moves(&edited, state)?);
     Ok(notes)
-}
-
-/// Asks about the items that stay on sale, but on other terms.
-fn review_terms(edited: &[(&Item, Item)], state: &ScopeState<'_>) -> Vec<Note> {
-    let mut unchecked = Vec::new();
-    let mut recharged = Vec::new();
-    let mut converted = Vec::new();
-    let mut others = Vec::new();
-    for (old, new) in edited {
-        let name = &old.description;
-        let fields = Record::Item(Item::clone(old)).changed_fields(&Record::Item(new.clone()));
-
-        if new.age_min < old.age_min {
-            unchecked.push(name);
-        }
-
-        // Two ids may name the same tax.
-        if fields.iter().any(|it| NAMED_FIELDS.contains(&&**it)) {
-            let same_age = Item {
-                age_min: old.age_min.max(new.age_min),
-                ..new.clone()
-            };
-            let describe = |item: &Item| admin::describe_sale_terms(item, state);
-
-            if describe(old) != describe(&same_age) {
-                recharged.push((name, describe(old), describe(new)));
-            }
-        }
-
-        if new.sold_by != old.sold_by {
-            converted.push(i18n::admin::UnitChanged { name }.note());
-        }
-
-        let is_covered =
-            |field: &str| HARMLESS_FIELDS.contains(&field) || NAMED_FIELDS.contains(&field);
-        if !fields.iter().all(|it| is_covered(it)) {
-            others.push(name);
-        }
-    }
-
-    let mut notes = Vec::new();
-    if let Some(name) = unchecked.first() {
-        let count = unchecked.len();
-        notes.push(i18n::admin::WithdrawsAge { count, name }.note());
-    }
-    if let Some((name, old, new)) = recharged.first() {
-        let count = recharged.len();
-        notes.push(
-            i18n::admin::WithdrawsTerms {
-                count,
-                name,
-                old,
-                new,
-            }
-            .note(),
-        );
-    }
-    if !others.is_empty() {
-        let (count, names) = (others.len(), list(others));
-        notes.push(i18n::admin::WithdrawsOtherValues { count, names }.note());
-    }
-
-    notes.extend(converted.into_iter().take(UNITS_NAMED_MAX));
-    notes
 }
 
 /// Asks about the items that return to a department which a store's sales bans or other rules do not cover.
@@ -213,19 +147,10 @@ fn review_moves(edited: &[(&Item, Item)], state: &ScopeState<'_>) -> Result<Vec<
     Ok(notes)
 }
 
-fn has_same_access(old: &Employee, new: &Employee) -> bool {
-    let renamed = Employee {
-        name: old.name.clone(),
-        ..new.clone()
-    };
-    renamed == *old
-}
-
-/// Asks about the people who lose or regain any access, and the managers who cannot be removed.
+/// Asks about the people who are removed, and the managers who cannot be removed.
 fn review_staff(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let mut managers = Vec::new();
     let mut removed = Vec::new();
-    let mut restored = Vec::new();
     for record in before {
         let Record::Employee(old) = record else {
             continue;
@@ -234,10 +159,8 @@ fn review_staff(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> 
             managers.push(&old.name);
         }
 
-        match state.employee(&old.id).filter(|it| !it.left) {
-            Some(new) if !has_same_access(old, &new) => restored.push(&old.name),
-            None if !old.left => removed.push(&old.name),
-            _ => {}
+        if !old.left && state.employee(&old.id).is_none_or(|it| it.left) {
+            removed.push(&old.name);
         }
     }
 
@@ -257,10 +180,6 @@ fn review_staff(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> 
         let count = removed.len();
         notes.push(i18n::admin::WithdrawsStaff { count, name }.note());
     }
-    if !restored.is_empty() {
-        let (count, names) = (restored.len(), list(restored));
-        notes.push(i18n::admin::WithdrawalRestoresAccess { count, names }.note());
-    }
     if !unmanaged.is_empty() {
         let question = i18n::admin::LastManager {
             count: unmanaged.len(),
@@ -270,23 +189,4 @@ fn review_staff(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> 
         notes.push(question.note());
     }
     Ok(notes)
-}
-
-/// Asks about a tax or the settings.
-fn review_other(old: &Record, state: &ScopeState<'_>) -> Option<Note> {
-    match old {
-        Record::Tax(old) => {
-            let new = state.tax(&old.id)?;
-            let question = i18n::admin::WithdrawsRate {
-                name: &old.name,
-                old: old.rate,
-                new: new.rate,
-            };
-            (old.with_rates_of(&new) != *old).then(|| question.note())
-        }
-        Record::Settings(old) if *old != *state.settings => {
-            Some(i18n::admin::WITHDRAWS_SETTINGS.note())
-        }
-        _ => None,
-    }
 }

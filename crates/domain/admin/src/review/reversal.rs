@@ -1,0 +1,130 @@
+//! Asks before an undo or a withdrawal changes more than prices, names and promotions.
+//!
+//! Nobody sees the values that come back, as they would in a file or a form. Each record is therefore compared before and
+//! after, and any field of an item or an employee that is not known to be harmless raises a question.
+
+use catalog::{Employee, Item, ItemValue, Record, Reference};
+use i18n::{Note, admin};
+
+use super::{NAMES_MAX, describe_sale_terms, list};
+
+const HARMLESS_FIELDS: [&str; 3] = ItemValue::fields(["description", Record::PRICE, "brand"]);
+/// The fields that have a question of their own.
+const NAMED_FIELDS: [&str; 4] = ItemValue::fields(["tax", "age_min", "deposit", "linked"]);
+
+/// Reviews records that return to earlier values. Each pair has a record as it is now, and as it will be.
+pub fn review_reversal(pairs: &[(Record, Record)], state: &dyn Reference) -> Vec<Note> {
+    let mut notes = Vec::new();
+    let mut edited = Vec::new();
+    let mut items = Vec::new();
+    let mut people = Vec::new();
+    for pair in pairs {
+        match pair {
+            (Record::Item(old), Record::Item(new)) if !new.archived => {
+                if old.archived {
+                    items.push(&old.description);
+                } else {
+                    edited.push((old, new));
+                }
+            }
+            (Record::Employee(old), Record::Employee(new))
+                if !new.left && !has_same_access(old, new) =>
+            {
+                people.push(&old.name);
+            }
+            (Record::Tax(old), Record::Tax(new)) if old.with_rates_of(new) != *old => {
+                let question = admin::WithdrawsRate {
+                    name: &old.name,
+                    old: old.rate,
+                    new: new.rate,
+                };
+                notes.push(question.note());
+            }
+            _ => {}
+        }
+    }
+
+    if !people.is_empty() {
+        let (count, names) = (people.len(), list(&people));
+        notes.push(admin::WithdrawalRestoresAccess { count, names }.note());
+    }
+    if !items.is_empty() {
+        let (count, names) = (items.len(), list(&items));
+        notes.push(admin::WithdrawalRestoresItems { count, names }.note());
+    }
+
+    notes.extend(review_terms(&edited, state));
+    notes
+}
+
+fn has_same_access(old: &Employee, new: &Employee) -> bool {
+    let renamed = Employee {
+        name: old.name.clone(),
+        ..new.clone()
+    };
+    renamed == *old
+}
+
+/// Asks about the items that stay on sale, but on other terms.
+fn review_terms(edited: &[(&Item, &Item)], state: &dyn Reference) -> Vec<Note> {
+    let mut unchecked = Vec::new();
+    let mut recharged = Vec::new();
+    let mut converted = Vec::new();
+    let mut others = Vec::new();
+    for &(old, new) in edited {
+        let name = &old.description;
+        let fields = Record::Item(old.clone()).changed_fields(&Record::Item(new.clone()));
+
+        if new.age_min < old.age_min {
+            unchecked.push(name);
+        }
+
+        // Two ids may name the same tax.
+        if fields.iter().any(|it| NAMED_FIELDS.contains(&&**it)) {
+            let same_age = Item {
+                age_min: old.age_min.max(new.age_min),
+                ..new.clone()
+            };
+            let describe = |item: &Item| describe_sale_terms(item, state);
+
+            if describe(old) != describe(&same_age) {
+                recharged.push((name, describe(old), describe(new)));
+            }
+        }
+
+        if new.sold_by != old.sold_by {
+            converted.push(admin::UnitChanged { name }.note());
+        }
+
+        let is_covered =
+            |field: &str| HARMLESS_FIELDS.contains(&field) || NAMED_FIELDS.contains(&field);
+        if !fields.iter().all(|it| is_covered(it)) {
+            others.push(name);
+        }
+    }
+
+    let mut notes = Vec::new();
+    if let Some(name) = unchecked.first() {
+        let count = unchecked.len();
+        notes.push(admin::WithdrawsAge { count, name }.note());
+    }
+    if let Some((name, old, new)) = recharged.first() {
+        let count = recharged.len();
+        notes.push(
+            admin::WithdrawsTerms {
+                count,
+                name,
+                old,
+                new,
+            }
+            .note(),
+        );
+    }
+    if !others.is_empty() {
+        let (count, names) = (others.len(), list(&others));
+        notes.push(admin::WithdrawsOtherValues { count, names }.note());
+    }
+
+    notes.extend(converted.into_iter().take(NAMES_MAX));
+    notes
+}
