@@ -70,6 +70,15 @@ fn recall_an_item(browser: &Browser, lane: &Lane) {
     }
 }
 
+fn undo_a_deposit(browser: &Browser) {
+    upload(browser, "items", "item_id,deposit\nGIN,0.10\n");
+    browser.click("Import these changes").expect("1 changed");
+
+    browser.click("Undo").expect("Gin goes from");
+    browser.click("Save anyway").expect("The change was undone");
+    assert_lacks!(browser.fetch("/items/export?q=gin").1, "0.10");
+}
+
 fn rename_a_department(browser: &Browser) {
     browser.open("/items/departments?id=liquor");
     browser.submit(&[("Name", "Spirits")], "Save");
@@ -231,6 +240,7 @@ fn an_owner_moves_in_and_joins_a_chain() {
 
     bring_files(&browser, lane);
     recall_an_item(&browser, lane);
+    undo_a_deposit(&browser);
     rename_a_department(&browser);
     receive_after_a_count(&browser);
     back_up_a_photo(&browser, &store);

@@ -102,7 +102,7 @@ const GRANTS: [Grant; 4] = [
             B preview-enrollment {"code":"hq1-"}
             WAB enroll {"code":"hq1-","is_confirmed":false}
             WB remove-sample-data
-            B undo {"change":"x"}
+            B undo {"change":"x","is_confirmed":false}
             B keep-photo {"file":[255,216,255,192,0,17,8,0,16,0,16,255,217]}
             WAB settle {"number":99,"decision":"","accept_published":false}
             WB review {"id":"x"}

@@ -309,8 +309,11 @@ impl office::host::SiteHost for LaneOffice {
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {
         match change.split_once(':') {
             None => {
-                let change = change.to_owned();
-                self.change(cx, request::Undo { change }, String::new(), false)
+                let request = request::Undo {
+                    change: change.to_owned(),
+                    is_confirmed: cx.is_confirmed(),
+                };
+                self.change(cx, request, String::new(), false)
             }
             Some(("review", id)) => self.review(cx, id, None),
             Some(_) => Err(OfficeError::NotFound),

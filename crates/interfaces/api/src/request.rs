@@ -149,8 +149,9 @@ declare::requests! {
         fn change: Admin { request: Box<AdminRequest> } -> AdminReply, View, [Window, Api];
         /// Like `Admin`, but the change can be undone, and a sensitive one needs approval at a register.
         fn submit: SubmitChange { request: Box<AdminRequest> } -> ChangeReply, View, [Page];
-        /// Reverts the change with this [`crate::ChangeProgress::id`], or cancels it if it has not started.
-        fn undo: Undo { change: String } -> ChangeReply, Edit, [Page];
+        /// Reverts the change with this [`crate::ChangeProgress::id`], or cancels it if it has not started. Unless
+        /// `is_confirmed`, asks first if that changes more than prices and names.
+        fn undo: Undo { change: String, is_confirmed: bool } -> ChangeReply, Edit, [Page];
         /// Prints a new badge for an employee or revokes theirs, after approval at a register.
         fn print_badge: PrintBadge { employee: EmployeeId, revoke: bool } -> ChangeReply, Manage, [Page];
         /// Imports the balances of a previous system, after approval at a register. A dry run needs none.

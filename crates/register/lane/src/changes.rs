@@ -81,9 +81,14 @@ impl request::changes::Handler for Changes {
             .await
     }
 
-    async fn undo(&self, caller: &Caller, change: String) -> Answer<ChangeReply> {
+    async fn undo(
+        &self,
+        caller: &Caller,
+        change: String,
+        is_confirmed: bool,
+    ) -> Answer<ChangeReply> {
         let browser = caller.browser()?;
-        self.change_once(browser, self.revert(browser, &change))
+        self.change_once(browser, self.revert(browser, &change, is_confirmed))
             .await
     }
 

@@ -25,6 +25,27 @@ fn parse_id(text: &str) -> Option<Revision> {
     })
 }
 
+/// Asks about the `inverse` records that undo a change.
+fn review_undo(
+    inverse: &[Record],
+    store: &ledger::StoreView<'_>,
+) -> Result<Vec<admin::Question>, ledger::TableError> {
+    let mut pairs = Vec::new();
+    for new in inverse {
+        pairs.extend(store.record(&new.key())?.map(|old| (old, new.clone())));
+    }
+
+    // The button is next to the sentence that says who or what was removed.
+    if let [(old, new)] = &pairs[..]
+        && *old == new.clone().withdrawn()
+    {
+        return Ok(Vec::new());
+    }
+
+    let notes = admin::review_reversal(&pairs, store);
+    Ok(notes.into_iter().map(admin::Question).collect())
+}
+
 impl Changes {
     /// Runs `change` at most once for each form. It returns the reply of `admin`, if that decided on it.
     pub(super) async fn change_once(
@@ -108,6 +129,7 @@ impl Changes {
         &self,
         caller: &OfficeCaller,
         change: &str,
+        is_confirmed: bool,
     ) -> Answer<Option<AdminReply>> {
         let Some(id) = parse_id(change) else {
             return Ok(None);
@@ -129,7 +151,16 @@ impl Changes {
             form.undoes = Some(id);
         }
 
-        // Returning to earlier values is not a likely mistake, however large the step is.
+        if !is_confirmed {
+            let questions = self
+                .store
+                .view_tentative(|store| review_undo(&records, store))?;
+            if !questions.is_empty() {
+                return Ok(Some(AdminReply::Question(questions)));
+            }
+        }
+
+        // The other questions are about likely mistakes, which earlier values are not, however large the step is.
         let request = AdminRequest::new(AdminCommand::SaveRecords(records)).confirmed();
         let amend = |edit: &mut Edit, records: &[Record]| {
             edit.form = Some(form);
