@@ -707,6 +707,15 @@ pub fn merge_effects<'a>(
         admin::KeepsFloor { count, name, floor }.note()
     });
 
+    let archived = pairs
+        .iter()
+        .filter(|(own, _)| own.archived && own.replacement().is_none());
+    let archived = Vec::from_iter(archived.map(|(own, _)| &own.description).unique());
+    if !archived.is_empty() {
+        let (count, names) = (archived.len(), list(&archived));
+        notes.push(admin::MergesArchived { count, names }.note());
+    }
+
     notes.extend(
         [unlike, joined, split, dropped, floored]
             .into_iter()

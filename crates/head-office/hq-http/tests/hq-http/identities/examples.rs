@@ -900,6 +900,7 @@ async fn an_archived_item_passes_its_terms_on_but_stays_off_sale_without_the_cha
         let created = run
             .publish(format!("{HEADER}\n9,Thing 0,5.20,{barcode}"))
             .await;
+        assert!(run.questions.contains("has archived, and will sell again"));
         run.sync_all().await;
         assert_eq!(run.price_in(1, barcode), Some(520));
         assert_eq!(run.shops[1].scan(barcode).unwrap().age_min, Some(21));
