@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::AdminState;
 use catalog::{
-    Item, ItemId, Layer, LayerWrite, Record, RecordId, RecordKey, RecordSection, RecordWrite,
-    Reference, TaxId,
+    Item, ItemId, Layer, LayerWrite, Recall, RecallIssuer, Record, RecordId, RecordKey,
+    RecordSection, RecordWrite, Reference, TaxId,
 };
 use ledger::{LaneId, StoreId};
 use model::{Receipt, StockTransfer};
@@ -284,29 +284,57 @@ fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> R
     Ok(records)
 }
 
-/// Returns the sender's recall of some of an item's lots, unless the receiver was sent those. A shipment need not state
-/// its lots, so it may hold one of them.
-fn missing_recall(
+/// Returns the sender's recalls of some of an item's lots, unless the receiver was sent those. A shipment need not state
+/// its lots, so it may hold one of them. Each keeps its issuer.
+fn missing_recalls(
     item: &ItemId,
     sender: &ScopeState<'_>,
     receiver: &ScopeState<'_>,
     now_ms: u64,
-) -> Result<Option<Record>> {
+) -> Result<Vec<Record>> {
     let key = indexable_key((RecordSection::Recalls, item.0.clone()));
-    let mut recall = sender.slots(&key)?.recall(item, now_ms);
-    if recall.lots.is_empty() {
-        return Ok(None);
+    let held = sender.slots(&key)?;
+    if held.own.is_empty() && held.published.is_empty() {
+        return Ok(Vec::new());
     }
 
     // What the receiver has lifted itself stays lifted.
     let mut received = receiver.slots(&key)?;
     received.own.clear();
-    let sent = received.recall(item, now_ms);
-    recall.lots.retain(|lot| !sent.lots.contains(lot));
 
-    // Goods that are recalled as a whole cannot be shipped, so the sender has stopped only those that it has kept.
-    recall.all_lots = false;
-    Ok((!recall.is_lifted()).then_some(Record::Recall(recall)))
+    let mut missing = Vec::new();
+    for issuer in RecallIssuer::ALL {
+        let Some(mut recall) = held.recall(issuer, now_ms) else {
+            continue;
+        };
+        if let Some(sent) = received.recall(issuer, now_ms) {
+            recall.lots.retain(|lot| !sent.lots.contains(lot));
+        }
+
+        // Goods that are recalled as a whole cannot be shipped, so the sender has stopped only those that it has kept.
+        if !recall.lots.is_empty() {
+            missing.push(Record::Recall(Recall {
+                all_lots: false,
+                issuer,
+                ..recall
+            }));
+        }
+    }
+    Ok(missing)
+}
+
+/// Returns the write that sends a record with a shipment.
+fn shipped_write(record: Record) -> RecordWrite {
+    match record {
+        // A store takes every other published recall for head office's.
+        Record::Recall(recall) if recall.issuer == RecallIssuer::HeadOffice => {
+            RecordWrite::Recall(Recall {
+                issuer: RecallIssuer::default(),
+                ..recall
+            })
+        }
+        other => RecordWrite::Implied(Box::new(other)),
+    }
 }
 
 /// Returns whether both items state a net quantity or a brand, and disagree about it.
@@ -380,7 +408,7 @@ fn missing_records(
     let mut records = Vec::new();
     let mut recalls = Vec::new();
     for mut item in linked.chain(shipped.iter().cloned()) {
-        recalls.extend(missing_recall(&item.id, &sender, &receiver, now_ms)?);
+        recalls.extend(missing_recalls(&item.id, &sender, &receiver, now_ms)?);
 
         // Only the receiver itself can create an item with its tag.
         let is_foreign = sender.is_left_to_stores(&item.id) && !arrival.to.tag().owns(&item.id);
@@ -432,14 +460,15 @@ fn introduce_items(tx: &Tx<'_>, arrival: &Arrival, now_ms: u64) -> Result<()> {
     }
 
     let scope = PublishScope::Store(arrival.to);
-    let writes = Vec::from_iter(records.iter().map(|(key, record)| ScopedWrite {
+    let writes = records.values().cloned().map(shipped_write);
+    let writes = Vec::from_iter(writes.map(|record| ScopedWrite {
         scope: scope.clone(),
-        key: key.clone(),
+        key: indexable_key(record.key()),
         write: LayerWrite {
             layer: Layer::Chain,
             ..lock.stamp(now_ms)
         },
-        record: RecordWrite::Implied(Box::new(record.clone())),
+        record,
     }));
     slots::save(tx, &writes, &Standing::new())?;
 

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    ItemId, LayerWrite, Recall, Record, RecordId, RecordKey, RecordSection, RecordWrite, Settings,
-    SlotAction, slot_in_effect,
+    ItemId, LayerWrite, Recall, RecallIssuer, Record, RecordId, RecordKey, RecordSection,
+    RecordWrite, Settings, SlotAction, slot_in_effect,
 };
 use ledger::{RecordChange, Revision};
 use serde::{Deserialize, Serialize};
@@ -222,30 +222,31 @@ impl Slots {
         slot_in_effect(own, started, rule).map(|(_, place)| place)
     }
 
-    /// Returns the lots that these writes have recalled in a store, whoever has issued them.
-    pub fn recall(&self, item: &ItemId, now_ms: u64) -> Recall {
+    /// Returns the recall of one issuer that these writes add up to in a store. It may cover nothing.
+    pub fn recall(&self, issuer: RecallIssuer, now_ms: u64) -> Option<Recall> {
+        if issuer == RecallIssuer::HeadOffice {
+            return published_recall(&self.published);
+        }
+
         // The store's own recall includes the lots that shipments had brought by then.
-        let (received, mut all) = match self.own_value(Record::WHOLE, now_ms) {
-            Some((revision, Record::Recall(own))) => (revision.publication, own.clone()),
-            _ => (0, Recall::lifted(item.clone())),
+        let (received, own) = match self.own_value(Record::WHOLE, now_ms) {
+            Some((revision, Record::Recall(own))) => (revision.publication, Some(own.clone())),
+            _ => (0, None),
         };
 
-        for write in self
+        let later = self
             .published
             .iter()
-            .filter(|it| it.write.origin > received)
-        {
-            if let RecordWrite::Implied(record) = &write.record
-                && let Record::Recall(shipped) = &**record
-            {
-                all = all.extended(shipped);
+            .filter(|it| it.write.origin > received);
+        let shipped = later.filter_map(|it| match &it.record {
+            RecordWrite::Implied(record) if let Record::Recall(recall) = &**record => {
+                Some(recall.clone())
             }
-        }
-
-        match published_recall(&self.published) {
-            Some(published) => all.extended(&published),
-            None => all,
-        }
+            _ => None,
+        });
+        own.into_iter()
+            .chain(shipped)
+            .reduce(|all, more| all.extended(&more))
     }
 
     /// Returns the complete record that is in effect, or `None` if the store has none.

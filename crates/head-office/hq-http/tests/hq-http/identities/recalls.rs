@@ -121,3 +121,41 @@ async fn lifting_a_recall_names_the_lots_of_every_scope_that_it_releases() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_recall_keeps_its_issuer_in_a_shipment() {
+    use Issuer::{HeadOffice, Store};
+
+    for issuers in [&[Store][..], &[HeadOffice], &[Store, HeadOffice]] {
+        for is_for_all in [false, true] {
+            with_chain(1, async |run| {
+                let item = run
+                    .start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+                    .await;
+                if issuers.contains(&Store) {
+                    run.recall(Store, "L1").await;
+                }
+                if issuers.contains(&HeadOffice) {
+                    let file = format!("item_id,recalled_lots,reason\n{},L1,mold", item.id.0);
+                    let mut request = PublishRequest::of_files("Ada", rows(&file));
+                    if !is_for_all {
+                        request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+                    }
+                    run.submit(request).await.unwrap();
+                }
+
+                run.transfer(0, 1, item).await;
+                run.sync_all().await;
+                assert!(is_recalled(&run.shops[1], "L1"), "{issuers:?}");
+
+                run.recall(HeadOffice, "").await;
+                assert_eq!(
+                    is_recalled(&run.shops[1], "L1"),
+                    issuers.contains(&Store),
+                    "{issuers:?}, {is_for_all}"
+                );
+            })
+            .await;
+        }
+    }
+}
