@@ -28,6 +28,11 @@ pub(crate) fn check(
     refuse_unusable(card_data_error(record))?;
 
     match record {
+        Record::Recall(recall) if recall.issuer != catalog::RecallIssuer::Store => {
+            let reason =
+                "Only a publication can change head office's recall. Leave out the issuer.";
+            return Err(AdminRefusal::Unusable(reason.to_owned()));
+        }
         Record::Item(item) => {
             // Nothing must prevent taking an item off sale.
             if !item.archived {
