@@ -12,7 +12,7 @@ use catalog::{
 use itertools::Itertools;
 
 use super::PublishScope;
-use super::identities::{recalls_an_item, unrecalled_namesakes};
+use super::identities::RecallDoubts;
 use super::plan::held;
 use super::records::indexable_key;
 use super::state::{LOOKUPS_MAX, ScopeState, lookups};
@@ -32,10 +32,7 @@ pub(super) struct FileWrites {
     pub omissions: Vec<String>,
     /// The doubts about the rows.
     pub questions: Vec<admin::Question>,
-    /// The numbers and barcodes of the recalls that match no item.
-    unmatched: BTreeSet<String>,
-    /// The goods that single stores sell under a recalled number, and that the recall does not mean.
-    unrecalled: BTreeSet<String>,
+    recall_doubts: RecallDoubts,
     /// For each part, the key of its record or the reason why it was left out.
     pub parts: Vec<std::result::Result<RecordKey, String>>,
 }
@@ -339,19 +336,7 @@ impl FileWrites {
             }
         }
 
-        if !read.unmatched.is_empty() {
-            let question = i18n::admin::RecallUnmatched {
-                count: read.unmatched.len(),
-                names: super::identities::list(&read.unmatched),
-            };
-            read.questions.push(admin::Question(question.note()));
-        }
-
-        if !read.unrecalled.is_empty() {
-            let names = super::identities::list(&read.unrecalled);
-            let question = i18n::admin::RecallMissesNamesakes { names };
-            read.questions.push(admin::Question(question.note()));
-        }
+        read.questions.extend(read.recall_doubts.questions());
 
         if read.writes.keys().flatten().count() > catalog::START_TIMES_MAX {
             bail!(
@@ -422,17 +407,13 @@ impl FileWrites {
                         result = Err(bad_cells.iter().join("; "));
                     }
 
-                    let is_recall =
-                        row.kind == ImportKind::Recalls && !row.get("recalled_lots").is_empty();
-                    if is_recall && !recalls_an_item(&writes, staged, staged.state)? {
-                        self.unmatched.insert(row.get("item_id").to_owned());
-                    } else if is_recall {
-                        self.unrecalled.extend(unrecalled_namesakes(
+                    if row.kind == ImportKind::Recalls && !row.get("recalled_lots").is_empty() {
+                        self.recall_doubts.add(
                             row.get("item_id"),
                             &writes,
                             staged,
                             staged.state,
-                        )?);
+                        )?;
                     }
 
                     for write in writes {

@@ -20,7 +20,7 @@ use super::state::ScopeState;
 use crate::Result;
 
 pub(super) use merges::follow_pending_merges;
-pub(super) use recalls::{other_names, recalls_an_item, unrecalled_namesakes};
+pub(super) use recalls::{RecallDoubts, other_names};
 pub(super) use taxes::missing_sent_taxes;
 
 /// The number of different meanings of one id that a question lists.

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use admin::Change;
+use admin::{Change, Question};
 use catalog::{
     Item, ItemCode, ItemId, Recall, Record, RecordId, RecordSection, RecordWrite, Reference,
 };
 use i18n::Note;
 use itertools::Itertools;
 
-use super::distinct;
 use super::numbers::clash;
+use super::{distinct, list};
 use crate::publishing::slots::published_recall;
 use crate::publishing::state::ScopeState;
 use crate::{PublishScope, Result};
@@ -124,9 +124,50 @@ pub(super) fn review_lifted_recalls(change: &Change, state: &ScopeState<'_>) -> 
     Ok(distinct(notes).collect())
 }
 
-/// Returns whether one of a row's recalls names an item that some of the scope's stores have. `staged` has the scope's
-/// records as the earlier rows leave them.
-pub(in crate::publishing) fn recalls_an_item(
+/// The recalls that stop less than their author may expect.
+#[derive(Default)]
+pub(in crate::publishing) struct RecallDoubts {
+    /// The numbers and barcodes of the recalls that match no item.
+    unmatched: BTreeSet<String>,
+    /// The goods that single stores sell under a recalled number, and that the recall does not mean.
+    unrecalled: BTreeSet<String>,
+}
+
+impl RecallDoubts {
+    /// Checks the writes that recall whatever has the label `named`. `staged` has the scope's records as the earlier rows
+    /// of a file leave them.
+    pub fn add(
+        &mut self,
+        named: &str,
+        writes: &[RecordWrite],
+        staged: &dyn Reference,
+        state: &ScopeState<'_>,
+    ) -> Result<()> {
+        if recalls_an_item(writes, staged, state)? {
+            self.unrecalled
+                .extend(unrecalled_namesakes(named, writes, staged, state)?);
+        } else {
+            self.unmatched.insert(named.to_owned());
+        }
+        Ok(())
+    }
+
+    pub fn questions(&self) -> Vec<Question> {
+        let mut notes = Vec::new();
+        if !self.unmatched.is_empty() {
+            let (count, names) = (self.unmatched.len(), list(&self.unmatched));
+            notes.push(i18n::admin::RecallUnmatched { count, names }.note());
+        }
+        if !self.unrecalled.is_empty() {
+            let names = list(&self.unrecalled);
+            notes.push(i18n::admin::RecallMissesNamesakes { names }.note());
+        }
+        notes.into_iter().map(Question).collect()
+    }
+}
+
+/// Returns whether one of a row's recalls names an item that some of the scope's stores have.
+fn recalls_an_item(
     writes: &[RecordWrite],
     staged: &dyn Reference,
     state: &ScopeState<'_>,
@@ -161,7 +202,7 @@ pub(in crate::publishing) fn recalls_an_item(
 }
 
 /// Describes the stores' other goods with the number or the PLU code by which a row recalls one of the scope's items.
-pub(in crate::publishing) fn unrecalled_namesakes(
+fn unrecalled_namesakes(
     named: &str,
     writes: &[RecordWrite],
     staged: &dyn Reference,
