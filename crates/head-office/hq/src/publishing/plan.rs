@@ -567,7 +567,10 @@ impl PublishPlan {
             drop_standard_tax(&mut change.writes, state);
         }
 
-        let questions = identities::review(&change, state)?;
+        let mut questions = identities::review(&change, state)?;
+        if let AdminCommand::Import(writes) = &request.change.command {
+            questions.extend(identities::RecallDoubts::of_writes(writes, state)?.questions());
+        }
         self.questions.retain(|it| !questions.contains(it));
         self.questions.extend(questions);
         for reason in &change.skipped {

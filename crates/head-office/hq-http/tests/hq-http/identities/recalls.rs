@@ -159,3 +159,25 @@ async fn a_recall_keeps_its_issuer_in_a_shipment() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_page_is_asked_about_its_recalls_like_a_file() {
+    for (number, question) in [("7", "those stay on sale: Thing 0"), ("9", "match no item")] {
+        with_chain(1, async |run| {
+            run.start_with("7,Thing 0,3.00,").await;
+            run.publish("item_id,description,price\n7,Thing 5,1.00".to_owned())
+                .await;
+
+            let recall = catalog::Recall {
+                all_lots: true,
+                ..catalog::Recall::lifted(number.into())
+            };
+            let mut request = PublishRequest::new("Ada", Vec::new());
+            request.change.command = AdminCommand::Import(vec![RecordWrite::Recall(recall)]);
+            run.submit(request).await.unwrap();
+
+            assert!(run.questions.contains(question), "{}", run.questions);
+        })
+        .await;
+    }
+}

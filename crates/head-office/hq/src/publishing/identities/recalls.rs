@@ -134,6 +134,24 @@ pub(in crate::publishing) struct RecallDoubts {
 }
 
 impl RecallDoubts {
+    /// Checks the recalls of a page, which has read its file itself.
+    pub fn of_writes(writes: &[RecordWrite], state: &ScopeState<'_>) -> Result<RecallDoubts> {
+        let mut doubts = RecallDoubts::default();
+        for write in writes {
+            if let RecordWrite::Recall(recall) = write
+                && !recall.is_lifted()
+            {
+                doubts.add(
+                    recall.item.number(),
+                    std::slice::from_ref(write),
+                    state,
+                    state,
+                )?;
+            }
+        }
+        Ok(doubts)
+    }
+
     /// Checks the writes that recall whatever has the label `named`. `staged` has the scope's records as the earlier rows
     /// of a file leave them.
     pub fn add(
