@@ -63,7 +63,7 @@ fn recall_an_item(browser: &Browser, lane: &Lane) {
 
         browser.click("Import these changes");
         if lots.is_empty() {
-            browser.expect("lifts the whole recall of Gin (Glass)");
+            browser.expect("lifts a recall of Gin (Glass)");
             browser.click("Save anyway");
         }
         block_on(expect_price(lane, BARCODE, price));

@@ -118,7 +118,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
                 );
             }
             Record::Recall(recall) if recall.is_lifted() => {
-                notes.extend(review_lift(&recall.item, state))
+                notes.extend(review_lift(&recall.item, &records[place..], state))
             }
             Record::Settings(settings) => notes.extend(review_settings(settings, state)),
             _ => {}
@@ -127,15 +127,16 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
     notes
 }
 
-/// Says what a store releases by lifting its recall of an item, and that head office's stays.
-fn review_lift(id: &ItemId, state: &dyn AdminState) -> Vec<Note> {
+/// Says what a store releases by lifting its recall of an item, and that head office's stays. The `later` records of the
+/// change may recall some lots again.
+fn review_lift(id: &ItemId, later: &[&Record], state: &dyn AdminState) -> Vec<Note> {
     let records: &dyn Reference = state;
     let Some(item) = records.current_item(id) else {
         return Vec::new();
     };
 
     let name = &item.description;
-    let (own, published): (Vec<_>, Vec<_>) = records
+    let (mut own, published): (Vec<_>, Vec<_>) = records
         .recalls_of(&item)
         .partition(|it| it.issuer == RecallIssuer::Store);
     let stays = published.first().map(|it| {
@@ -145,6 +146,15 @@ fn review_lift(id: &ItemId, state: &dyn AdminState) -> Vec<Note> {
         }
         .note()
     });
+
+    for record in later {
+        if let Record::Recall(again) = record
+            && again.item == item.id
+        {
+            own = own.iter().map(|old| old.without(again)).collect();
+        }
+    }
+    own.retain(|it| !it.is_lifted());
 
     review_released_lots(name, &own)
         .into_iter()

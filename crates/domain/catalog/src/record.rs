@@ -140,6 +140,15 @@ impl Recall {
         all.into_iter().chain(self.lots.iter().map(String::as_str))
     }
 
+    /// Returns the part of this recall that `other` does not cover.
+    #[must_use]
+    pub fn without(&self, other: &Recall) -> Recall {
+        let mut rest = self.clone();
+        rest.all_lots &= !other.all_lots;
+        rest.lots.retain(|lot| !other.covers_lot(Some(lot)));
+        rest
+    }
+
     /// Returns whether the recall covers nothing.
     pub fn is_lifted(&self) -> bool {
         !self.all_lots && self.lots.is_empty()

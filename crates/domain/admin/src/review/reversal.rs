@@ -6,7 +6,7 @@
 use catalog::{Employee, Item, ItemValue, Record, Reference};
 use i18n::{Note, admin};
 
-use super::{NAMES_MAX, describe_sale_terms, list};
+use super::{NAMES_MAX, describe_sale_terms, list, review_released_lots};
 
 const HARMLESS_FIELDS: [&str; 3] = ItemValue::fields(["description", Record::PRICE, "brand"]);
 /// The fields that have a question of their own.
@@ -39,6 +39,14 @@ pub fn review_reversal(pairs: &[(Record, Record)], state: &dyn Reference) -> Vec
                     new: new.rate,
                 };
                 notes.push(question.note());
+            }
+            (Record::Recall(old), Record::Recall(new))
+                if let Some(item) = state.item(&old.item) =>
+            {
+                let released = old.without(new);
+                if !released.is_lifted() {
+                    notes.extend(review_released_lots(&item.description, &[released]));
+                }
             }
             _ => {}
         }
