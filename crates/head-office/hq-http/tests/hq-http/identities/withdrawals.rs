@@ -62,6 +62,10 @@ async fn only_prices_and_names_are_withdrawn_without_a_question() {
             "tax_id,name,rate\nliquor,Liquor,13",
             Some("Liquor goes back from 13% to 12%"),
         ),
+        (
+            "tax_id,name,rate\nstandard,Sales tax,5",
+            Some("from 5% to 6%"),
+        ),
     ];
     let files = [
         "item_id,description,price\n8,Thing 5,1.00",
@@ -91,7 +95,6 @@ async fn only_prices_and_names_are_withdrawn_without_a_question() {
                 request.scopes = vec![PublishScope::Store(run.shops[1].id())];
             }
             let number = run.submit(request).await.and_then(|it| it.number);
-            run.sync_all().await;
 
             let asked = run.questions_about_withdrawing(number.expect(change)).await;
             match (&asked, question) {

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use admin::{AdminState, Question};
-use catalog::{Employee, Item, ItemId, Record, RecordKey, Reference};
+use catalog::{Employee, Item, ItemId, Record, RecordKey, RecordSection, Reference};
 use i18n::Note;
 use itertools::Itertools;
 
@@ -33,13 +33,14 @@ impl Review {
             let state = ScopeState::load(tx, scope, now_ms)?;
             before.push((scope.clone(), records_in(&state, &keys)?));
 
-            // A store's own item or employee exists only in that store.
-            let mut missing = keys.clone();
-            missing.retain(|(section, id)| state.find(*section, id).is_none());
+            // A store's own item or employee exists only in that store, and each has its own rates.
+            let is_tax = |key: &RecordKey| key.0 == RecordSection::Taxes;
+            let mut local = keys.clone();
+            local.retain(|key| is_tax(key) || state.find(key.0, &key.1).is_none());
 
             for home in state.stores.iter().map(|it| it.store) {
-                let mut own = missing.clone();
-                own.retain(|(_, id)| home.tag().owns(&ItemId(id.clone())));
+                let mut own = local.clone();
+                own.retain(|key| is_tax(key) || home.tag().owns(&ItemId(key.1.clone())));
 
                 if !own.is_empty() {
                     let records = records_in(&state.of_store(home)?, &own)?;
