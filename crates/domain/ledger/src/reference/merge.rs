@@ -508,6 +508,11 @@ impl Rules<'_> {
             }
             self.put_history(&new, &history)?;
             if let Record::Item(item) = &new {
+                let replaced_by = match &old {
+                    Some(Record::Item(old)) => old.replacement(),
+                    _ => None,
+                };
+                self.index_replacement(replaced_by, item)?;
                 self.index_copy(&item.id)?;
             }
 

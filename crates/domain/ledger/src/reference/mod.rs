@@ -6,6 +6,7 @@ pub(crate) mod change_log;
 pub(crate) mod change_set;
 pub(crate) mod conflicts;
 pub(crate) mod duplicates;
+mod former_ids;
 mod kept_values;
 pub(crate) mod merge;
 pub(crate) mod own_terms;

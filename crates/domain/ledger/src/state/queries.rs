@@ -223,10 +223,12 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
-        let record = self.defer_error(self.escrow(&LimitedResource::Stock(item.clone())))?;
-        let orders = record
-            .holdings
-            .into_iter()
+        let ids = self.defer_error(self.with_former_ids(item))?.into_iter();
+        let records =
+            ids.filter_map(|id| self.defer_error(self.escrow(&LimitedResource::Stock(id))));
+
+        let orders = records
+            .flat_map(|record| record.holdings)
             .filter_map(|(holder, milli)| match holder {
                 Holder::Ticket(ticket) => Some((ticket, milli)),
                 _ => None,

@@ -346,7 +346,12 @@ impl<'a> StoreView<'a> {
     /// Returns how many units of an item a customer bought, net of returns. The result is negative if more
     /// were returned than sold.
     pub fn units_bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64> {
-        self.row_or_default(Table::Bought, bought_key(customer, item))
+        let mut pieces = 0_i64;
+        for id in self.with_former_ids(item)? {
+            pieces = pieces
+                .saturating_add(self.row_or_default(Table::Bought, bought_key(customer, &id))?);
+        }
+        Ok(pieces)
     }
 
     /// Returns the redemption counts of a limited promotion, for the whole store or for one customer.

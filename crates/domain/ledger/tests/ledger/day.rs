@@ -10,7 +10,7 @@ use crate::fixtures::{
     DAY, TestStore, business_day, cart_id, fixed_time, lane, register_fact, two_lanes, usd,
 };
 
-fn cart(letter: char) -> Cart {
+pub fn cart(letter: char) -> Cart {
     Cart::new(
         cart_id(letter, 1),
         catalog::BookVersion(1),

@@ -1,5 +1,6 @@
 //! Tests of counts, costs and transfers.
 
+mod merged;
 mod shelf;
 
 use ledger::{

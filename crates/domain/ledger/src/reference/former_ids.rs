@@ -1,0 +1,58 @@
+//! Finds the items that were merged into another.
+//!
+//! A merge moves only stock. Whatever else is recorded under an item's id stays there, because a lane that has not seen
+//! the merge can still add to it, and because the merge can be taken back. Readers add up all of an item's ids instead.
+
+use std::collections::BTreeSet;
+
+use catalog::{Item, ItemId, Reference};
+
+use crate::log::apply::Rules;
+use crate::{Result, StoreView, Table};
+
+/// Returns the key of the items that an item has replaced directly.
+fn key(item: &ItemId) -> Vec<u8> {
+    [b"merged-into/", item.0.as_bytes()].concat()
+}
+
+impl StoreView<'_> {
+    /// Returns an item's id, followed by those of the items that were merged into it, directly or not.
+    pub fn with_former_ids(&self, item: &ItemId) -> Result<Vec<ItemId>> {
+        let mut ids = vec![item.clone()];
+        let mut visited = 0;
+
+        while let Some(id) = ids.get(visited) {
+            let mut merged: BTreeSet<ItemId> = self.row_or_default(Table::Book, key(id))?;
+            merged.retain(|it| !ids.contains(it));
+            ids.extend(merged);
+            visited += 1;
+        }
+        Ok(ids)
+    }
+
+    /// Returns the id under which some goods are sold now.
+    pub fn current_id(&self, item: &ItemId) -> ItemId {
+        let current = (self as &dyn Reference).current_item(item);
+        current.map_or_else(|| item.clone(), |it| it.id)
+    }
+}
+
+impl Rules<'_> {
+    /// Keeps the index of former ids up to date with a change to an item.
+    pub(super) fn index_replacement(&mut self, old: Option<&ItemId>, new: &Item) -> Result<()> {
+        if old == new.replacement() {
+            return Ok(());
+        }
+
+        for target in old.into_iter().chain(new.replacement()) {
+            let mut merged: BTreeSet<ItemId> = self.row_or_default(Table::Book, key(target))?;
+            if Some(target) == old {
+                merged.remove(&new.id);
+            } else {
+                merged.insert(new.id.clone());
+            }
+            self.put_or_remove_row(Table::Book, key(target), &merged, !merged.is_empty())?;
+        }
+        Ok(())
+    }
+}
