@@ -102,6 +102,47 @@ impl StoreView<'_> {
         self.worksheet_rows(&format!("line/{sheet}/"))
     }
 
+    /// Like [`WorksheetLine::totals`] for a count, which may have lines from before and after an item was merged.
+    ///
+    /// The id under which the goods were first found gets their total, and the others are empty as of that moment. The
+    /// movements of the merge then cancel out, whenever they happen.
+    pub fn count_totals(&self, lines: Vec<WorksheetLine>) -> Vec<WorksheetLine> {
+        let mut totals = WorksheetLine::totals(lines);
+
+        let mut by_goods = BTreeMap::<_, Vec<_>>::new();
+        for line in &mut totals {
+            by_goods
+                .entry((self.current_id(&line.item), line.lot.clone()))
+                .or_default()
+                .push(line);
+        }
+
+        for mut same in by_goods.into_values() {
+            same.sort_by_key(|line| line.at.unix_ms);
+            let [first, later @ ..] = &mut same[..] else {
+                continue;
+            };
+
+            for line in later {
+                first.count.milli = first.count.milli.saturating_add(line.count.milli);
+                line.count = ShelfCount {
+                    milli: 0,
+                    ..first.count.clone()
+                };
+                line.at = first.at;
+            }
+        }
+        totals
+    }
+
+    /// Returns the items and lots that a count has found, by their current ids.
+    pub fn counted_places(&self, lines: &[WorksheetLine]) -> BTreeSet<(ItemId, Option<String>)> {
+        lines
+            .iter()
+            .map(|line| (self.current_id(&line.item), line.lot.clone()))
+            .collect()
+    }
+
     /// Returns a posted delivery with the same items and quantities as `sheet`. It must have the same name or be from
     /// the same day, because a standing order repeats its lines.
     pub fn same_delivery(&self, sheet: &Worksheet) -> Result<Option<Worksheet>> {

@@ -1,7 +1,6 @@
 //! A manager's review of a count before it is posted: its variances by value, and the items that nobody found.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 use catalog::{ItemId, RecordId};
 use ledger::{Worksheet, WorksheetLine, WorksheetState};
@@ -72,7 +71,7 @@ fn uncounted(
     sheet: &Worksheet,
     lines: &[WorksheetLine],
 ) -> OfficeResult<Vec<Variance>> {
-    let counted = BTreeSet::from_iter(lines.iter().map(|line| (&line.item, line.lot.as_deref())));
+    let counted = read_ledger(cx, |store| Ok(store.counted_places(lines)))?;
     let stock = cx.stock()?;
 
     let mut all = Vec::new();
@@ -87,7 +86,10 @@ fn uncounted(
                 .collect();
         }
 
-        places.retain(|(lot, milli)| *milli != 0 && !counted.contains(&(&item.id, lot.as_deref())));
+        let current = item.replacement().unwrap_or(&item.id);
+        places.retain(|(lot, milli)| {
+            *milli != 0 && !counted.contains(&(current.clone(), lot.clone()))
+        });
         all.extend(places.into_iter().map(|(lot, expected_milli)| Variance {
             item: item.id.clone(),
             lot,
@@ -107,7 +109,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         return cx.redirect(&back);
     }
 
-    let lines = WorksheetLine::totals(lines);
+    let lines = read_ledger(cx, |store| Ok(store.count_totals(lines.clone())))?;
     let counted = compare(cx, &lines)?;
     let uncounted = uncounted(cx, &records, &sheet, &lines)?;
     let value = |rows: &[Variance]| {

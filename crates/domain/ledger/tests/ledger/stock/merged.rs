@@ -61,3 +61,97 @@ fn purchases_and_orders_follow_an_item_through_its_merges() {
     set_merged(&mut store, "milk", None);
     assert_eq!(recorded(&store), (0, None));
 }
+
+fn moved(item: &str, units: i64, at: LocalTime) -> Fact {
+    register_fact(Event::Stock(StockEvent::StockMoved {
+        item: item.into(),
+        code: item.to_owned(),
+        operation: StockOperation::Adjust {
+            reason: "test".to_owned(),
+        },
+        milli: units * 1000,
+        before_milli: None,
+        booked: None,
+        lot: None,
+        cost: None,
+        by: "102".into(),
+        at,
+    }))
+}
+
+#[test]
+fn a_count_adds_up_whenever_its_item_is_merged() {
+    let orders = [
+        "merge front back sell",
+        "front merge back sell",
+        "front merge sell back",
+        "front sell merge back",
+        "front back merge sell",
+        "front back sell merge",
+    ];
+
+    for order in orders {
+        let (mut store, mut lane) = one_lane();
+        store.change_records(vec![priced("milk", 99), priced("chains", 99)]);
+
+        let mut now_ms = fixed_time().unix_ms;
+        let mut write = |store: &mut TestStore, fact: &dyn Fn(LocalTime) -> Fact| {
+            now_ms += 60 * MINUTE_MS;
+            let hlc = Hlc {
+                wall_ms: now_ms,
+                counter: 0,
+            };
+            store.ingest(&[lane.write_at(hlc, fact(time(now_ms)))]);
+
+            ShelfCount {
+                seen: vec![(lane.lane, lane.head.next_seq)],
+                taken: Some((lane.lane, now_ms + 1)),
+                ..ShelfCount::default()
+            }
+        };
+        let mut moment = write(&mut store, &|at| delivered(None, 50_000, None, at));
+
+        let mut lines = Vec::new();
+        let mut sold_as = "milk";
+        for step in order.split(' ') {
+            match step {
+                "sell" => moment = write(&mut store, &|at| moved(sold_as, -1, at)),
+                "merge" => {
+                    set_merged(&mut store, "milk", Some("chains"));
+                    sold_as = "chains";
+
+                    let units = store.view().stock_milli(&"milk".into()).unwrap() / 1000;
+                    write(&mut store, &|at| moved("milk", -units, at));
+                    moment = write(&mut store, &|at| moved("chains", units, at));
+                }
+                place => lines.push(WorksheetLine {
+                    sheet: "a".to_owned(),
+                    id: place.to_owned(),
+                    item: sold_as.into(),
+                    lot: None,
+                    count: ShelfCount {
+                        milli: if place == "front" { 80_000 } else { 10_000 },
+                        ..moment.clone()
+                    },
+                    cost: None,
+                    by: "102".into(),
+                    at: time(moment.taken.unwrap().1),
+                    is_removed: false,
+                }),
+            }
+        }
+
+        for line in store.view().count_totals(lines) {
+            write(&mut store, &|at| {
+                let mut event = counted(&line.item.0, None, 0, Vec::new(), at);
+                if let Event::Stock(StockEvent::StockCounted { count, .. }) = &mut event {
+                    count.clone_from(&line.count);
+                }
+                register_fact(event)
+            });
+        }
+
+        let stock = ["milk", "chains"].map(|id| store.view().stock_milli(&id.into()).unwrap());
+        assert_eq!(stock[0] + stock[1], 89_000, "{order}");
+    }
+}

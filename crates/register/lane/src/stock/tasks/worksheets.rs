@@ -1,10 +1,9 @@
 //! Fills in worksheets, and posts them to the stock ledger.
 
-use std::collections::BTreeSet;
-
 use admin::Permit;
 use api::{LaneProblem, StockTaskReply};
 use catalog::{RecordId, Reference};
+use itertools::Itertools;
 use ledger::{Fact, LaneId, Seq, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 use model::{
     COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask, StockTaskLine,
@@ -197,11 +196,16 @@ impl StockDesk<'_> {
 
         let mut facts = Vec::new();
         if replaces {
-            let mut lines = self
-                .store
-                .view_tentative(|store| store.worksheet_lines(id))?;
+            let (mut lines, ids) = self.store.view_tentative(|store| {
+                Ok((
+                    store.worksheet_lines(id)?,
+                    store.with_former_ids(&new.item)?,
+                ))
+            })?;
             lines.retain(|old| {
-                !old.is_removed && old.item == new.item && (old.lot.is_none() || old.lot == new.lot)
+                !old.is_removed
+                    && ids.contains(&old.item)
+                    && (old.lot.is_none() || old.lot == new.lot)
             });
             facts.extend(lines.into_iter().map(|old| line_fact(old, true)));
         }
@@ -273,9 +277,10 @@ impl StockDesk<'_> {
         let mut events = Vec::new();
         match &sheet.kind {
             WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
-                return self
-                    .post_count(sheet, WorksheetLine::totals(lines), zeroes_uncounted)
-                    .await;
+                let totals = self
+                    .store
+                    .view_tentative(|store| Ok(store.count_totals(lines)))?;
+                return self.post_count(sheet, totals, zeroes_uncounted).await;
             }
             WorksheetKind::Delivery => {
                 let operation = StockOperation::Receive {
@@ -328,8 +333,9 @@ impl StockDesk<'_> {
         sheet: &Worksheet,
         counted: &[WorksheetLine],
     ) -> Answer<Vec<WorksheetLine>> {
-        let counted =
-            BTreeSet::from_iter(counted.iter().map(|line| (&line.item, line.lot.as_deref())));
+        let counted = self
+            .store
+            .view_tentative(|store| Ok(store.counted_places(counted)))?;
 
         let mut lines = Vec::new();
         let mut after = None;
@@ -347,11 +353,16 @@ impl StockDesk<'_> {
                             .map(Some)
                             .collect();
                     }
-                    lots.retain(|lot| !counted.contains(&(&item.id, lot.as_deref())));
+                    let current = store.current_id(&item.id);
+                    lots.retain(|lot| !counted.contains(&(current.clone(), lot.clone())));
 
-                    for lot in lots {
+                    // When the count began, the stock may have been that of an item which has been merged since.
+                    let mut ids = store.with_former_ids(&item.id)?;
+                    ids.retain(|id| store.has_stock(id) || *id == item.id);
+
+                    for (id, lot) in ids.into_iter().cartesian_product(lots) {
                         let line = StockTaskLine {
-                            item: item.id.clone(),
+                            item: id,
                             lot,
                             milli: 0,
                             cost: None,
