@@ -120,6 +120,10 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             Record::Recall(recall) if recall.is_lifted() => {
                 notes.extend(review_lift(&recall.item, &records[place..], state))
             }
+            Record::Recall(recall) if matches!(state.site(), DecisionSite::Lane(_)) => {
+                let item = state.item(&recall.item);
+                notes.extend(item.and_then(|it| review_unchecked_lots(recall, &it)));
+            }
             Record::Settings(settings) => notes.extend(review_settings(settings, state)),
             _ => {}
         }
@@ -160,6 +164,18 @@ fn review_lift(id: &ItemId, later: &[&Record], state: &dyn AdminState) -> Vec<No
         .into_iter()
         .chain(stays)
         .collect()
+}
+
+/// Points out that a recall of single lots does not stop an item whose lot the registers do not ask for.
+pub fn review_unchecked_lots(recall: &Recall, item: &Item) -> Option<Note> {
+    let is_unchecked =
+        !recall.all_lots && !recall.is_lifted() && !item.selling.by_lot && !item.archived;
+    is_unchecked.then(|| {
+        admin::LotsUnchecked {
+            name: &item.description,
+        }
+        .note()
+    })
 }
 
 /// Asks before the lots of these recalls of one item go back on sale.

@@ -196,6 +196,8 @@ file = "tax_id,name,rate\ncity,City,0.25" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,0" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,80" # head office | Catalog | unusually high
 save-records = [{ Recall = { item = "tea", reason = "", issuer = "HeadOffice" } }] | Catalog | Only a publication can change
+file = "item_id,recalled_lots,reason\ntea,L7,glass" | Catalog | Tea is not tracked by lot
+file = "item_id,recalled_lots,reason\ntea,*,glass" | Catalog | saved
 apply-category-defaults = "other" | Catalog | saved
 set-category-defaults = ["other", { age_min = 21 }] | Catalog | Tea goes from No tax 8% to No tax 8%, 21+
 import = [{ Settings = [{ categories.other.age_min = 21 }, ["categories.other.age_min"]] }] | Catalog Settings | Tea goes from No tax 8% to No tax 8%, 21+

@@ -181,3 +181,41 @@ async fn a_page_is_asked_about_its_recalls_like_a_file() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_recall_of_a_lot_names_a_store_that_does_not_ask_for_it() {
+    for route in ["own items", "shipment", "adoption", "publication"] {
+        for is_tracked in ["yes", "no"] {
+            with_chain(1, async |run| {
+                let file = |by_lot| {
+                    format!(
+                        "item_id,description,price,gtin,by_lot\n7,Thing 0,3.00,{},{by_lot}",
+                        BARCODES[0]
+                    )
+                };
+                run.shops[0].import(&file("yes"), run.now_ms);
+                run.shops[1].import(&file(is_tracked), run.now_ms);
+                run.start_with("9,Thing 9,1.00,").await;
+
+                let item = run.shops[0].scan("7").unwrap();
+                match route {
+                    "shipment" => run.transfer(0, 1, item).await,
+                    "adoption" => run.adopt(0, item).await,
+                    "publication" => _ = run.publish(file("yes")).await,
+                    _ => {}
+                }
+                run.sync_all().await;
+
+                run.recall(Issuer::HeadOffice, "L1").await;
+                let mut sold = run.shops.iter().filter_map(|it| it.scan(BARCODES[0]));
+                assert_eq!(
+                    run.questions.contains("is not tracked by lot"),
+                    sold.any(|it| !it.selling.by_lot),
+                    "{route}, {is_tracked}: {}",
+                    run.questions
+                );
+            })
+            .await;
+        }
+    }
+}

@@ -89,6 +89,61 @@ pub(super) fn review_recalled_numbers(
     Ok(None)
 }
 
+/// Returns every id and barcode under which a recall of an item reaches the stores.
+fn all_names(item: &ItemId, state: &ScopeState<'_>) -> Result<BTreeSet<ItemId>> {
+    let mut names = other_names(item, state)?;
+    names.insert(item.clone());
+
+    let codes = state.item(item).into_iter().flat_map(|it| it.codes);
+    names.extend(codes.filter_map(|it| it.recall_key()));
+    Ok(names)
+}
+
+/// Points out the stores in which a recall of single lots would not stop an ordinary scan.
+pub(super) fn review_unchecked_lots(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
+    let mut recalls = Vec::new();
+    for record in &change.records {
+        if let Record::Recall(recall) = record
+            && !recall.all_lots
+            && !recall.is_lifted()
+        {
+            recalls.push((recall, all_names(&recall.item, state)?));
+        }
+    }
+
+    let mut notes = Vec::new();
+    for store in &state.stores {
+        if recalls.is_empty() {
+            break;
+        }
+
+        // One store is example enough for each recall.
+        let own = state.of_store(store.store)?;
+        let records: &dyn Reference = &own;
+        recalls.retain(|(recall, names)| {
+            let by_barcode = |name: &ItemId| {
+                let code = ItemCode::parse(&name.0)
+                    .ok()
+                    .filter(ItemCode::is_universal)?;
+                records.current_item(&records.item_by_code(&code)?.id)
+            };
+            let mut sold = names
+                .iter()
+                .filter_map(|name| records.current_item(name).or_else(|| by_barcode(name)));
+
+            let question = sold.find_map(|mut item| {
+                item.description = format!("{} ({})", item.description, store.name);
+                admin::review_unchecked_lots(recall, &item)
+            });
+            let is_checked = question.is_none();
+            notes.extend(question);
+            is_checked
+        });
+        own.check()?;
+    }
+    Ok(distinct(notes).collect())
+}
+
 /// Names the lots that lifting a recall releases. They may come from several recalls, and from other scopes.
 pub(super) fn review_lifted_recalls(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let mut notes = Vec::new();
@@ -99,13 +154,7 @@ pub(super) fn review_lifted_recalls(change: &Change, state: &ScopeState<'_>) -> 
         };
 
         let item = state.item(lifted);
-        let mut names = other_names(lifted, state)?;
-        names.insert(lifted.clone());
-        names.extend(
-            item.iter()
-                .flat_map(|it| &it.codes)
-                .filter_map(ItemCode::recall_key),
-        );
+        let names = all_names(lifted, state)?;
 
         let keys = Vec::from_iter(names.into_iter().map(|id| (RecordSection::Recalls, id.0)));
         let standing = state.published_anywhere(&keys)?;
