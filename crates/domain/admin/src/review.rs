@@ -75,6 +75,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             Record::Item(item) => {
                 notes.extend(review_gift_card(item, state));
                 notes.extend(review_edit(item, state));
+                notes.extend(review_scheduled_unit(item, state));
                 notes.extend(review_merge(item, state));
                 latest = Some(item);
 
@@ -275,6 +276,15 @@ fn review_edit(item: &Item, state: &dyn AdminState) -> Option<Note> {
     banned
         .any(|it| it.matches_item(&old) && !it.matches_item(item))
         .then(|| admin::LeavesBan { name }.note())
+}
+
+/// Asks about a new unit that a scheduled price would take back, because a price always comes with its unit.
+fn review_scheduled_unit(item: &Item, state: &dyn AdminState) -> Option<Note> {
+    let old = state.item(&item.id)?;
+    let name = &item.description;
+
+    (old.sold_by != item.sold_by && state.is_scheduled(&item.id))
+        .then(|| admin::UnitScheduled { name }.note())
 }
 
 /// Asks about an edit that makes a store's item the same goods as the chain's with its number, which then replaces it.

@@ -86,6 +86,11 @@ pub trait AdminState: Reference {
         BTreeSet::new()
     }
 
+    /// Returns whether an item has a change that has yet to start in some store.
+    fn is_scheduled(&self, _item: &ItemId) -> bool {
+        false
+    }
+
     /// Returns the number of stores that a change reaches.
     fn store_count(&self) -> usize {
         1

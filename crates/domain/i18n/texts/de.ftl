@@ -1216,6 +1216,7 @@ admin-kept-terms = Artikel, die eine Steuer, ein Mindestalter oder eine EBT-Eins
 admin-set-apart = Artikel, die die neue Vorgabe nicht übernehmen, weil sie von den übrigen abweichen: { $count }. Zum Beispiel behält { $name } { $terms }. Um auch sie zu ändern, bearbeiten Sie sie einzeln oder gesammelt.
 admin-own-items-lack-defaults = Artikel, die eine Filiale selbst angelegt hat und die die Vorgaben der Kette für { $category } nicht erhalten: { $count }, etwa { $name }. Sie behalten Steuer, Mindestalter und EBT-Einstellung. Um das danach zu ändern, öffnen Sie die Kategorie für diese Filiale und wählen Sie „Auf alle Artikel anwenden“.
 admin-unit-changed = { $name } wird in einer anderen Einheit verkauft. Bestand und Einkaufspreis werden nicht umgerechnet. Zählen Sie den Artikel danach und prüfen Sie den Einkaufspreis.
+admin-unit-scheduled = Für { $name } ist eine Änderung geplant. Ist es ein Preis, gilt er für die alte Einheit und stellt diese beim Start wieder her. Stornieren Sie ihn, oder planen Sie ihn erneut.
 admin-leaves-ban = Ein Verkaufsverbot gilt dann nicht mehr für { $name }.
 admin-regrouped-ban = Artikel, die eine andere Abteilung oder andere Merkmale erhalten, sodass das Verkaufsverbot einer Filiale nicht mehr für sie gilt: { $count }, etwa { $name }. Nehmen Sie zuerst die neue Abteilung in das Verbot auf.
 admin-regrouped-rules = Artikel, die eine andere Abteilung oder andere Merkmale erhalten und damit andere Regeln für Zahlarten oder Rückgaben: { $count }, etwa { $name }.

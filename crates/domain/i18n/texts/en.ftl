@@ -1247,6 +1247,7 @@ admin-kept-terms = Items that keep a tax, minimum age or EBT setting which their
 admin-set-apart = Items that do not take the new default, because they differ from the others: { $count }. For example, { $name } keeps { $terms }. To change them too, edit them or use Bulk change.
 admin-own-items-lack-defaults = Items that a store has added itself, and that do not get the chain’s defaults for { $category }: { $count }, such as { $name }. They keep their tax, minimum age and EBT setting. To change that afterward, open the category for that store, and choose “Apply to all items”.
 admin-unit-changed = { $name } will be sold in another unit, and its stock and cost are not converted. Count it afterward, and check its cost.
+admin-unit-scheduled = { $name } has a scheduled change. If that is a price, it is for the old unit, and brings that unit back when it starts. Cancel it, or schedule it again.
 admin-leaves-ban = A sales ban will no longer apply to { $name }.
 admin-regrouped-ban = Items that get another department or attributes, so that a store’s sales ban no longer covers them: { $count }, such as { $name }. Add their new department to the ban first.
 admin-regrouped-rules = Items that get another department or attributes, and with that other rules for payment types or returns: { $count }, such as { $name }.

@@ -1216,6 +1216,7 @@ admin-kept-terms = Artículos que conservan un impuesto, una edad mínima o un a
 admin-set-apart = Artículos que no toman el nuevo valor predeterminado porque difieren de los demás: { $count }. Por ejemplo, { $name } conserva { $terms }. Para cambiarlos también, edítelos uno a uno o en bloque.
 admin-own-items-lack-defaults = Artículos que una tienda añadió por su cuenta y que no reciben los valores de la cadena para { $category }: { $count }, como { $name }. Conservan su impuesto, edad mínima y ajuste de EBT. Para cambiarlo después, abra la categoría en esa tienda y elija «Aplicar a todos los artículos».
 admin-unit-changed = { $name } se venderá en otra unidad, y sus existencias y su coste no se convierten. Cuéntelo después y revise su coste.
+admin-unit-scheduled = { $name } tiene un cambio programado. Si es un precio, corresponde a la unidad anterior y la restablecerá cuando empiece. Cancélelo o prográmelo de nuevo.
 admin-leaves-ban = Una prohibición de venta dejará de aplicarse a { $name }.
 admin-regrouped-ban = Artículos que reciben otro departamento o atributos, de modo que la prohibición de venta de una tienda ya no los cubre: { $count }, como { $name }. Añada antes su nuevo departamento a la prohibición.
 admin-regrouped-rules = Artículos que reciben otro departamento o atributos, y con ello otras reglas de formas de pago o devoluciones: { $count }, como { $name }.

@@ -1216,6 +1216,7 @@ admin-kept-terms = Articles qui gardent une taxe, un âge minimum ou un réglage
 admin-set-apart = Articles qui ne prennent pas la nouvelle valeur par défaut, car ils diffèrent des autres : { $count }. Par exemple, { $name } garde { $terms }. Pour les changer aussi, modifiez-les un par un ou en masse.
 admin-own-items-lack-defaults = Articles qu’un magasin a ajoutés lui-même et qui ne reçoivent pas les valeurs de l’enseigne pour { $category } : { $count }, comme { $name }. Ils gardent leur taxe, leur âge minimum et leur réglage EBT. Pour changer cela ensuite, ouvrez la catégorie pour ce magasin et choisissez « Appliquer à tous les articles ».
 admin-unit-changed = { $name } sera vendu dans une autre unité, sans conversion de son stock ni de son coût. Comptez-le ensuite et vérifiez son coût.
+admin-unit-scheduled = Une modification est programmée pour { $name }. Si c’est un prix, il vaut pour l’ancienne unité et la rétablira à son entrée en vigueur. Annulez-le, ou programmez-le de nouveau.
 admin-leaves-ban = Une interdiction de vente ne s’appliquera plus à { $name }.
 admin-regrouped-ban = Articles qui changent de rayon ou d’attributs, et qu’une interdiction de vente d’un magasin ne couvre donc plus : { $count }, comme { $name }. Ajoutez d’abord leur nouveau rayon à l’interdiction.
 admin-regrouped-rules = Articles qui changent de rayon ou d’attributs, et donc de règles de paiement ou de retour : { $count }, comme { $name }.

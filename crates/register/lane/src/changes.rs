@@ -387,6 +387,11 @@ impl AdminState for LaneState<'_, '_> {
         self.store.defer_error(self.store.is_published(record)) == Some(true)
     }
 
+    fn is_scheduled(&self, item: &ItemId) -> bool {
+        let scheduled = self.store.defer_error(self.store.scheduled_items());
+        scheduled.is_some_and(|all| all.contains(item))
+    }
+
     fn shipped_elsewhere(&self, items: &BTreeSet<&ItemId>) -> BTreeSet<(ItemId, String)> {
         let shipped = self.store.defer_error(self.store.shipped_items());
 

@@ -1072,6 +1072,13 @@ impl AdminState for ScopeState<'_> {
         sent.collect()
     }
 
+    fn is_scheduled(&self, item: &ItemId) -> bool {
+        self.stores.iter().any(|store| {
+            let scheduled = self.scheduled_items(store, [item].into_iter());
+            !self.or_default(scheduled).is_empty()
+        })
+    }
+
     fn store_count(&self) -> usize {
         self.stores.len()
     }

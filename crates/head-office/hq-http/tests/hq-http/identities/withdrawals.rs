@@ -137,3 +137,26 @@ async fn a_store_hears_of_each_change_to_the_unit_of_its_stock() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_new_unit_names_the_scheduled_price_that_would_take_it_back() {
+    for is_scheduled in [false, true] {
+        with_chain(0, async |run| {
+            run.start_with("7,Thing 6,1.00,").await;
+            run.publish("item_id,description,price\n8,Thing 5,1.00".to_owned())
+                .await;
+
+            let mut request = PublishRequest::of_files("Ada", rows("item_id,price\n8,1.05"));
+            request.change.starts = is_scheduled.then(|| "2090-01-01T00:00".to_owned());
+            run.submit(request).await.unwrap();
+
+            run.publish("item_id,price,sold_by\n8,1.10,lb".to_owned())
+                .await;
+            assert_eq!(
+                run.questions.contains("brings that unit back"),
+                is_scheduled
+            );
+        })
+        .await;
+    }
+}
