@@ -219,6 +219,11 @@ impl dyn Reference + '_ {
         replacements.take(1 + REPLACEMENTS_MAX).last()
     }
 
+    /// Returns the id under which some goods are sold now.
+    pub fn current_id(&self, id: &ItemId) -> ItemId {
+        self.current_item(id).map_or_else(|| id.clone(), |it| it.id)
+    }
+
     /// Returns the recalls that concern an item: its own, and those of its barcodes. Head office's come first.
     pub fn recalls_of(&self, item: &Item) -> impl Iterator<Item = Recall> {
         RecallIssuer::ALL.into_iter().flat_map(move |issuer| {

@@ -32,8 +32,7 @@ impl StoreView<'_> {
 
     /// Returns the id under which some goods are sold now.
     pub fn current_id(&self, item: &ItemId) -> ItemId {
-        let current = (self as &dyn Reference).current_item(item);
-        current.map_or_else(|| item.clone(), |it| it.id)
+        (self as &dyn Reference).current_id(item)
     }
 }
 
