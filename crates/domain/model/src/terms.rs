@@ -14,15 +14,18 @@ use serde::{Deserialize, Serialize};
 use crate::{BusinessDay, Line, LocalTime, PurchaseHistory, TaxRules};
 
 impl Line {
-    pub fn matches_filter(&self, filter: &ItemFilter) -> bool {
-        filter.matches(&self.item, &self.department, &self.detail.attributes)
+    /// Returns whether a rule covers this line. It may name the item that the line's has been merged into since.
+    pub fn matches_filter(&self, filter: &ItemFilter, reference: &dyn Reference) -> bool {
+        let matches = |id: &ItemId| filter.matches(id, &self.department, &self.detail.attributes);
+        matches(&self.item)
+            || (!filter.items.is_empty() && matches(&reference.current_id(&self.item)))
     }
 
     pub fn kit_components(&self, reference: &dyn Reference) -> impl Iterator<Item = Item> {
         self.detail
             .kit
             .iter()
-            .filter_map(|part| reference.item(&part.item))
+            .filter_map(|part| reference.current_item(&part.item))
     }
 }
 

@@ -24,7 +24,11 @@ pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result {
         .live_lines()
         .filter(|line| line.detail.returned.is_none())
     {
-        check_not_banned(&line.description, |filter| line.matches_filter(filter), ctx)?;
+        check_not_banned(
+            &line.description,
+            |filter| line.matches_filter(filter, ctx.reference),
+            ctx,
+        )?;
         for part in line.kit_components(ctx.reference) {
             check_item(&part, ctx)?;
         }

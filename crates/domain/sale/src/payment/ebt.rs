@@ -35,7 +35,7 @@ pub(crate) fn allows(
 ) -> bool {
     let is_excluded = |goods: &ItemFilter| {
         let mut parts = line.kit_components(reference);
-        line.matches_filter(goods) || parts.any(|part| goods.matches_item(&part))
+        line.matches_filter(goods, reference) || parts.any(|part| goods.matches_item(&part))
     };
 
     // What an item says about EBT counts before the goods that the rule lists.
@@ -46,7 +46,7 @@ pub(crate) fn allows(
         _ => rule
             .only
             .as_ref()
-            .is_none_or(|goods| line.matches_filter(goods)),
+            .is_none_or(|goods| line.matches_filter(goods, reference)),
     };
     is_included && !rule.except.as_ref().is_some_and(is_excluded)
 }

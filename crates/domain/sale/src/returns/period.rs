@@ -27,7 +27,7 @@ impl Decider<'_> {
             .iter()
             .find(|line| line.number == number)
             .unwrap_or(returned);
-        let matches = |items: &ItemFilter| line.matches_filter(items);
+        let matches = |items: &ItemFilter| line.matches_filter(items, self.ctx.reference);
         let mut periods = settings.return_periods.iter();
         let Some(period) = periods.find(|period| period.items.as_ref().is_none_or(matches)) else {
             return Ok(());
