@@ -338,6 +338,9 @@ by_topic! {
                 book: BookVersion,
                 /// The new prices, by line.
                 prices: BTreeMap<u32, UnitPrice>,
+                /// By line, the items that have replaced those of the earlier book.
+                #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+                items: BTreeMap<u32, catalog::ItemId>,
                 /// The total before repricing. `due` is the new total.
                 before: Money,
                 due: Money,

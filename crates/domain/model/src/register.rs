@@ -146,13 +146,22 @@ impl Cart {
         }
     }
 
-    /// Switches to another price book version and updates the prices of the given lines. This ends any kept prices.
-    pub fn reprice(&mut self, book: BookVersion, prices: &BTreeMap<u32, money::UnitPrice>) {
+    /// Switches to another price book version and updates the prices and items of the given lines. This ends any kept
+    /// prices.
+    pub fn reprice(
+        &mut self,
+        book: BookVersion,
+        prices: &BTreeMap<u32, money::UnitPrice>,
+        items: &BTreeMap<u32, catalog::ItemId>,
+    ) {
         self.book = book;
         self.terms.kept_prices = None;
         for line in &mut self.lines {
             if let Some(price) = prices.get(&line.number) {
                 line.set_price(*price);
+            }
+            if let Some(item) = items.get(&line.number) {
+                line.item.clone_from(item);
             }
         }
     }

@@ -346,11 +346,12 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
         CartEvent::Repriced {
             book,
             prices,
+            items,
             as_of,
             kept,
             ..
         } => {
-            cart.reprice(*book, prices);
+            cart.reprice(*book, prices, items);
             cart.terms.kept_prices.clone_from(kept);
             cart.terms.as_of = as_of.or(cart.terms.as_of);
         }

@@ -50,7 +50,7 @@ pub(crate) fn update_for_new_items(
     }
 
     let before = ctx.price(cart);
-    let (mut newer, prices) = reprice::with_latest_prices(cart, ctx.reference, ctx.now);
+    let (mut newer, changes) = reprice::with_latest_prices(cart, ctx.reference, ctx.now);
     let price = |cart: &Cart| price_cart(cart, ctx.latest_book, ctx.now, ctx.currency());
 
     let kept = Box::new(KeptPrices {
@@ -68,7 +68,8 @@ pub(crate) fn update_for_new_items(
     Some(Event::Cart(CartEvent::Repriced {
         cart: cart.id,
         book: newer.book,
-        prices,
+        prices: changes.prices,
+        items: changes.items,
         before: before.total,
         due: price(&newer).total,
         as_of: Some(ctx.now),

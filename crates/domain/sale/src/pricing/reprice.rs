@@ -8,7 +8,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use catalog::Reference;
+use catalog::{ItemId, Reference};
 use model::{Cart, CartEvent, CartPhase, Event, Line, LocalTime, Refusal};
 use money::{Currency, Money, UnitPrice};
 use promotions::{CompiledBook, changes_between};
@@ -122,7 +122,7 @@ pub fn repriced_total(
 /// A sale with the latest prices and promotions applied.
 struct RepricedCart {
     cart: Cart,
-    prices: BTreeMap<u32, UnitPrice>,
+    changes: LineChanges,
     due: Money,
 }
 
@@ -131,7 +131,8 @@ impl RepricedCart {
         Event::Cart(CartEvent::Repriced {
             cart: self.cart.id,
             book: self.cart.book,
-            prices: self.prices.clone(),
+            prices: self.changes.prices.clone(),
+            items: self.changes.items.clone(),
             before,
             due: self.due,
             as_of: self.cart.terms.as_of,
@@ -152,28 +153,45 @@ fn repriced(
         return None;
     }
 
-    let (newer, prices) = with_latest_prices(cart, reference, now);
+    let (newer, changes) = with_latest_prices(cart, reference, now);
     let due = price_cart(&newer, book, now, currency).total;
     Some(RepricedCart {
         cart: newer,
-        prices,
+        changes,
         due,
     })
 }
 
-/// Returns the cart with the latest price book and the promotions of `now`, and the unit prices that changed.
+/// The differences that a newer price book makes, by line.
+#[derive(Default)]
+pub(crate) struct LineChanges {
+    pub prices: BTreeMap<u32, UnitPrice>,
+    /// The items that the lines' have been merged into. The newer book's promotions name only those.
+    pub items: BTreeMap<u32, ItemId>,
+}
+
+/// Returns the cart with the latest price book and the promotions of `now`, and the changes to its lines.
 pub(crate) fn with_latest_prices(
     cart: &Cart,
     reference: &dyn Reference,
     now: LocalTime,
-) -> (Cart, BTreeMap<u32, UnitPrice>) {
-    let lines = cart.live_lines();
-    let prices = lines.filter_map(|line| Some((line.number, newer_price(line, cart, reference)?)));
-    let prices = prices.collect();
+) -> (Cart, LineChanges) {
+    let mut changes = LineChanges::default();
+    for line in cart.live_lines() {
+        if let Some(price) = newer_price(line, cart, reference) {
+            changes.prices.insert(line.number, price);
+        }
+
+        let current = reference.current_id(&line.item);
+        if current != line.item && line.detail.returned.is_none() {
+            changes.items.insert(line.number, current);
+        }
+    }
+
     let mut newer = cart.clone();
-    newer.reprice(reference.version(), &prices);
+    newer.reprice(reference.version(), &changes.prices, &changes.items);
     newer.terms.as_of = Some(now);
-    (newer, prices)
+    (newer, changes)
 }
 
 /// Returns the item's new price, if the line uses the item's regular price and that price has changed.
@@ -187,6 +205,10 @@ fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<Un
     let has_regular_price = !item.selling.open_price
         && line.quantity.unit() == item.sold_by
         && line.exact_price() == reference.price_at(&item, cart.book);
+
+    let item = reference
+        .current_item(&item.id)
+        .filter(|it| it.sold_by == item.sold_by && !it.selling.open_price)?;
     let changed = has_regular_price && item.exact_price() != line.exact_price();
     let bounded = check_line_cost(line.quantity, item.price, line.deposit).is_ok();
     (changed && bounded).then_some(item.exact_price())

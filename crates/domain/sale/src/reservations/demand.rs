@@ -77,15 +77,22 @@ pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> V
         return Vec::new();
     }
 
-    let mut sold: BTreeMap<&ItemId, i128> = BTreeMap::new();
+    let mut sold: BTreeMap<ItemId, i128> = BTreeMap::new();
     for moved in cart.live_lines().flat_map(Line::stock_moves) {
-        *sold.entry(moved.item).or_default() -= moved.milli;
+        // The stock of a merged item is its replacement's, but an earlier reservation stays where it is.
+        let own = LimitedResource::Stock(moved.item.clone());
+        let item = if register::held_units(&cart.reservations, &own) > 0 {
+            moved.item.clone()
+        } else {
+            ctx.reference.current_id(moved.item)
+        };
+        *sold.entry(item).or_default() -= moved.milli;
     }
 
     let mut all = Vec::new();
     for (item, milli) in sold {
         let resource = LimitedResource::Stock(item.clone());
-        let max = match ctx.queries.reserved_by_orders(item) {
+        let max = match ctx.queries.reserved_by_orders(&item) {
             ordered if is_order => {
                 let ordered = ordered.map_or(0, |(_, milli)| milli);
                 ctx.queries.unspent_units(&resource).saturating_sub(ordered)

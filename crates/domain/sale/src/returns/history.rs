@@ -162,7 +162,7 @@ pub(crate) fn refreshed_snapshot(
             .receipt
             .units_bought_change(&sold.returned_milli, &after)
         {
-            if let Some(pieces) = bought.get_mut(item) {
+            if let Some(pieces) = bought.get_mut(&ctx.reference.current_id(item)) {
                 *pieces = u32::try_from(i64::from(*pieces) + change).unwrap_or(0);
             }
         }

@@ -18,6 +18,7 @@ mod kits;
 mod languages;
 mod limits;
 mod lock;
+mod merges;
 mod needs;
 mod offers;
 mod other_stores;
