@@ -61,8 +61,22 @@ pub(crate) struct SerialRecord {
 }
 
 impl StoreView<'_> {
+    /// Returns the key of a unit's record. It stays under the id with which the unit was first sold or returned.
+    fn serial_key(&self, unit: &LimitedResource) -> Result<Vec<u8>> {
+        if let LimitedResource::Serial { item, serial } = unit {
+            for item in self.with_former_ids(&self.current_id(item))? {
+                let serial = serial.clone();
+                let key = resource_key(&LimitedResource::Serial { item, serial });
+                if self.has_row(Table::Serial, &key)? {
+                    return Ok(key);
+                }
+            }
+        }
+        Ok(resource_key(unit))
+    }
+
     pub(crate) fn serial_record(&self, resource: &LimitedResource) -> Result<SerialRecord> {
-        self.row_or_default(Table::Serial, resource_key(resource))
+        self.row_or_default(Table::Serial, self.serial_key(resource)?)
     }
 
     pub(crate) fn is_serial_returned(
@@ -70,7 +84,7 @@ impl StoreView<'_> {
         unit: &LimitedResource,
         receipt: Option<&str>,
     ) -> Result<bool> {
-        let known: Option<SerialRecord> = self.row(Table::Serial, resource_key(unit))?;
+        let known: Option<SerialRecord> = self.row(Table::Serial, self.serial_key(unit)?)?;
         // If the unit was resold and has not been returned since, it can be returned only with the latest
         // receipt.
         let is_resold = |unit: &SerialRecord| {
@@ -423,7 +437,8 @@ impl Rules<'_> {
                 }
             };
 
-            self.put_row(Table::Serial, resource_key(&resource), &after)?;
+            let key = self.view().serial_key(&resource)?;
+            self.put_row(Table::Serial, key, &after)?;
             if let LimitedResource::Serial { serial, item } = &resource
                 && is_sold
                 && after.sold > 1

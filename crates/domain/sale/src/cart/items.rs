@@ -174,6 +174,17 @@ fn check_one_unit(found: &FoundItem, details: &ScanDetails<'_>) -> Result {
     }
 }
 
+/// Returns a line's serialized units under the ids that their items have now.
+pub(crate) fn current_units(line: &Line, ctx: &Context<'_>) -> Vec<LimitedResource> {
+    let mut units = line.serialized_items();
+    for unit in &mut units {
+        if let LimitedResource::Serial { item, .. } = unit {
+            *item = ctx.reference.current_id(item);
+        }
+    }
+    units
+}
+
 fn check_not_in_cart(item: &Item, serial: String, cart: Option<&Cart>) -> Result {
     let unit = LimitedResource::Serial {
         item: item.id.clone(),

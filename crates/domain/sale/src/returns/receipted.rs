@@ -217,12 +217,11 @@ pub(crate) fn check_serial_not_returned(
     cart: Option<&Cart>,
     ctx: &Context<'_>,
 ) -> Result {
-    let units = line.serialized_items();
+    let units = items::current_units(line, ctx);
     let is_twin = |other: &Line| {
         other.number != line.number
             && other.detail.returned.is_some()
-            && other
-                .serialized_items()
+            && items::current_units(other, ctx)
                 .iter()
                 .any(|unit| units.contains(unit))
     };

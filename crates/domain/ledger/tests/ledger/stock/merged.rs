@@ -155,3 +155,37 @@ fn a_count_adds_up_whenever_its_item_is_merged() {
         assert_eq!(stock[0] + stock[1], 89_000, "{order}");
     }
 }
+
+#[test]
+fn a_serial_number_is_one_unit_under_both_ids() {
+    let (mut store, mut lane) = one_lane();
+    store.change_records(vec![priced("milk", 99), priced("chains", 99)]);
+
+    for (number, item) in [(1, "milk"), (2, "chains")] {
+        let mut sale = receipt(
+            CartId {
+                lane: lane.lane,
+                number,
+            },
+            DAY,
+            &[(item, 1000, 99)],
+        );
+        sale.id = format!("1-{number:06}").into();
+        sale.lines[0].detail.marks.serial = Some("X1".to_owned());
+        store.ingest_receipt(&mut lane, sale);
+        if number == 1 {
+            set_merged(&mut store, "milk", Some("chains"));
+        }
+
+        for id in ["milk", "chains"] {
+            let unit = LimitedResource::Serial {
+                item: id.into(),
+                serial: "X1".to_owned(),
+            };
+            assert_eq!(
+                store.view().supply(&unit).unwrap(),
+                1 - number.cast_signed()
+            );
+        }
+    }
+}
