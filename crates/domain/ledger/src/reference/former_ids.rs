@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{Item, ItemId, Reference};
+use catalog::{ConflictRule, Item, ItemId, ItemValue, Record, Reference};
 
 use crate::log::apply::Rules;
 use crate::{Result, StoreView, Table};
@@ -28,6 +28,19 @@ impl StoreView<'_> {
             visited += 1;
         }
         Ok(ids)
+    }
+
+    /// Returns when one of [`Self::with_former_ids`] was merged, in Unix milliseconds.
+    pub(crate) fn merged_ms(&self, item: &ItemId) -> Result<u64> {
+        const FIELD: [&str; 1] = ItemValue::fields(["replaced_by"]);
+
+        let Some(item) = self.item(item) else {
+            return Ok(0);
+        };
+        let writer = self
+            .record_history(&Record::Item(item))?
+            .writer(FIELD[0], ConflictRule::HeadOffice);
+        Ok(writer.map_or(0, |it| it.revision().ms))
     }
 
     /// Returns the id under which some goods are sold now.

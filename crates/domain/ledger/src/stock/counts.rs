@@ -349,6 +349,33 @@ impl Rules<'_> {
         Ok(Stamp { ms, ..stamp })
     }
 
+    /// Counts zero of each item that had been merged into a counted one by then. The count includes their goods, even those
+    /// that a late entry has yet to record.
+    pub(super) fn empty_former_places(
+        &mut self,
+        place: Place<'_>,
+        count: &Count,
+        books: &mut Books,
+    ) -> Result<()> {
+        for id in self.view().with_former_ids(place.item)?.iter().skip(1) {
+            let store = self.view();
+            let former = Place::new(id, place.lot);
+            let is_tracked = store.position(former)?.is_some_and(|it| it.start.is_some());
+
+            if is_tracked && store.merged_ms(id)? <= count.stamp.ms {
+                self.count_stock(
+                    former,
+                    Count {
+                        milli: 0,
+                        ..count.clone()
+                    },
+                    books,
+                )?;
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn count_stock(
         &mut self,
         place: Place<'_>,

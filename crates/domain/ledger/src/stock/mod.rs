@@ -229,7 +229,10 @@ impl Rules<'_> {
             } => {
                 let place = Place::new(item, lot.as_deref());
                 self.clear_last_unit(item)?;
-                self.count_stock(place, Count::on_shelf(count, stamp, books.day), books)
+
+                let count = Count::on_shelf(count, stamp, books.day);
+                self.empty_former_places(place, &count, books)?;
+                self.count_stock(place, count, books)
             }
             StockEvent::TransferRecorded {
                 transfer, booked, ..

@@ -181,7 +181,7 @@ impl StoreView<'_> {
                     .into_iter()
                     .filter(|it| !it.is_removed)
                 {
-                    let latest_ms = open_counts.entry(line.item).or_default();
+                    let latest_ms = open_counts.entry(self.current_id(&line.item)).or_default();
                     *latest_ms = line.at.unix_ms.max(*latest_ms);
                 }
             }
@@ -194,7 +194,10 @@ impl StoreView<'_> {
             .filter(|it| !it.is_removed)
         {
             let posted_ms = self.count_rank_ms(&line.item, line.lot.as_deref())?;
-            let open_ms = open_counts.get(&line.item).copied().unwrap_or(0);
+            let open_ms = open_counts
+                .get(&self.current_id(&line.item))
+                .copied()
+                .unwrap_or(0);
             if posted_ms.max(open_ms) > line.at.unix_ms {
                 items.insert(line.item);
             }

@@ -9,12 +9,17 @@ use crate::common::priced;
 use crate::fixtures::{item, one_lane};
 
 fn set_merged(store: &mut TestStore, id: &str, into: Option<&str>) {
+    set_merged_at(store, id, into, fixed_time().unix_ms);
+}
+
+fn set_merged_at(store: &mut TestStore, id: &str, into: Option<&str>, now_ms: u64) {
     let mut merged = Item {
         archived: into.is_some(),
         ..item(id, 99, &[])
     };
     merged.selling.replaced_by = into.map(Into::into);
-    store.change_records(vec![Record::Item(merged)]);
+    let edit = Edit::new("test", vec![Record::Item(merged)]);
+    store.edit(now_ms, edit).unwrap();
 }
 
 #[test]
@@ -117,7 +122,8 @@ fn a_count_adds_up_whenever_its_item_is_merged() {
             match step {
                 "sell" => moment = write(&mut store, &|at| moved(sold_as, -1, at)),
                 "merge" => {
-                    set_merged(&mut store, "milk", Some("chains"));
+                    let now_ms = moment.taken.unwrap().1 + MINUTE_MS;
+                    set_merged_at(&mut store, "milk", Some("chains"), now_ms);
                     sold_as = "chains";
 
                     let units = store.view().stock_milli(&"milk".into()).unwrap() / 1000;
@@ -187,5 +193,43 @@ fn a_serial_number_is_one_unit_under_both_ids() {
                 1 - number.cast_signed()
             );
         }
+    }
+}
+
+#[test]
+fn a_count_includes_whatever_is_still_recorded_under_a_former_id() {
+    for is_late in [false, true] {
+        let (mut store, mut a, mut b) = two_lanes();
+        store.change_records(vec![priced("milk", 99), priced("chains", 99)]);
+
+        let write = |lane: &mut Journal, hour: u64, fact: &dyn Fn(LocalTime) -> Fact| {
+            let wall_ms = fixed_time().unix_ms + hour * 60 * MINUTE_MS;
+            lane.write_at(
+                Hlc {
+                    wall_ms,
+                    counter: 0,
+                },
+                fact(time(wall_ms)),
+            )
+        };
+        store.ingest(&[write(&mut a, 1, &|at| delivered(None, 10_000, None, at))]);
+        set_merged(&mut store, "milk", Some("chains"));
+        store.ingest(&[write(&mut a, 2, &|at| moved("milk", -10, at))]);
+        store.ingest(&[write(&mut a, 3, &|at| moved("chains", 10, at))]);
+
+        // The other lane has not heard of the merge.
+        let mut entries = [
+            write(&mut b, 4, &|at| moved("milk", -2, at)),
+            write(&mut a, 5, &|at| {
+                register_fact(counted("chains", None, 8000, Vec::new(), at))
+            }),
+        ];
+        if is_late {
+            entries.reverse();
+        }
+        store.ingest(&entries);
+
+        let stock = ["milk", "chains"].map(|id| store.view().stock_milli(&id.into()).unwrap());
+        assert_eq!(stock, [0, 8000], "{is_late}");
     }
 }
