@@ -117,14 +117,19 @@ fn listing(store: StoreId, change: &RecordChange) -> Option<Params> {
     ])
 }
 
-/// Returns an item's id, followed by that of its replacement, or those of other stores' copies of the same goods.
+/// Returns an item's id, followed by those of the items that it has replaced, and by that of its own replacement or those
+/// of other stores' copies of the same goods.
 pub(crate) fn copies_of(tx: &Tx<'_>, item: &ItemId) -> Result<Vec<ItemId>> {
     let mut ids = vec![item.clone()];
+    let id = indexable(&item.0);
+
+    // A store's rate of sale stays with the item that it has merged.
+    let sql = "SELECT DISTINCT id FROM store_record WHERE goods = $1 AND is_merged = 1 ORDER BY id";
+    ids.append(&mut tx.query(sql, params![id], ItemId)?);
     if !item.is_from_a_store() {
         return Ok(ids);
     }
 
-    let id = indexable(&item.0);
     let sql = "SELECT goods, is_merged FROM store_record WHERE number = $1 AND section = $2 AND id = $3 ORDER BY ms DESC LIMIT 1";
     let goods = tx.fetch::<(String, bool)>(
         sql,
@@ -140,7 +145,7 @@ pub(crate) fn copies_of(tx: &Tx<'_>, item: &ItemId) -> Result<Vec<ItemId>> {
             .map(|(into, _)| ItemId(into)),
     );
     ids.extend(others.into_iter().map(ItemId));
-    Ok(ids)
+    Ok(ids.into_iter().unique().collect())
 }
 
 fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Result<()> {
