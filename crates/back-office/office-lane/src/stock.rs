@@ -143,7 +143,19 @@ impl LaneOffice {
             let (_, milli) = promised.entry(line.item.clone()).or_default();
             *milli = milli.saturating_add(line.quantity.milli());
         }
-        Ok(promised)
+
+        // An order or a shipment may name an item that has been merged since.
+        self.read(|store| {
+            let mut by_current = BTreeMap::<ItemId, (i64, i64)>::new();
+            for (item, (reserved, incoming)) in &promised {
+                let sums = by_current.entry(store.current_id(item)).or_default();
+                *sums = (
+                    sums.0.saturating_add(*reserved),
+                    sums.1.saturating_add(*incoming),
+                );
+            }
+            Ok(by_current)
+        })
     }
 
     fn current_stock(&self, now: LocalTime, may_reload: bool) -> OfficeResult<Arc<SiteStock>> {
