@@ -40,7 +40,7 @@ pub use review::regrouping::{regrouped, review_regrouping};
 pub use review::reversal::review_reversal;
 pub use review::{
     describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects, review_released_lots,
-    review_stock, review_unchecked_lots, terms_only_in_store,
+    review_stock, review_successors, review_unchecked_lots, terms_only_in_store,
 };
 pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;

@@ -59,6 +59,7 @@ pub(crate) fn review(
     notes.extend(review_categories(&records, applies_defaults, state));
     notes.extend(review_set_apart(&records, state));
     notes.extend(review_shipped_goods(&records, state));
+    notes.extend(review_passed_barcodes(&records, state));
     notes.extend(companions::review(&change.records, state));
     notes.extend(dependents::review(&change.records, state));
     notes.dedup();
@@ -345,6 +346,51 @@ fn review_taken_numbers(records: &[&Record], state: &dyn AdminState) -> Option<N
         theirs: &new.description,
     };
     Some(question.note())
+}
+
+/// Asks about a store's items that take a barcode from another, but not its terms. Head office asks for each store.
+fn review_passed_barcodes(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
+    if !matches!(state.site(), DecisionSite::Lane(_)) {
+        return Vec::new();
+    }
+
+    let mut pairs = Vec::new();
+    for new in written_items(records)
+        .into_values()
+        .filter(|it| !it.archived)
+    {
+        let barcodes = new.codes.iter().filter(|it| it.is_universal());
+        let mut holders = barcodes.filter_map(|code| state.item_by_code(code));
+
+        if let Some(old) = holders.find(|it| it.id != new.id) {
+            pairs.push((old, new.clone()));
+        }
+    }
+    review_successors(&pairs, state)
+}
+
+/// Asks about the items that are sold on other terms than those whose barcodes they take. Each pair has the earlier item
+/// first.
+pub fn review_successors(pairs: &[(Item, Item)], records: &dyn Reference) -> Vec<Note> {
+    let mut by_terms = BTreeMap::<_, Vec<_>>::new();
+    for (old, new) in pairs {
+        let terms = [old, new].map(|it| describe_sale_terms(it, records));
+        if terms[0] != terms[1] {
+            by_terms.entry(terms).or_default().push(&old.description);
+        }
+    }
+
+    let notes = by_terms.into_iter().map(|([old, new], names)| {
+        let (count, names) = (names.len(), list(&names));
+        admin::SuccessorTerms {
+            count,
+            names,
+            old,
+            new,
+        }
+        .note()
+    });
+    shortened(notes.collect())
 }
 
 /// Points out that a recall or new terms of sale do not follow the goods that other stores have received.

@@ -9,6 +9,7 @@ mod examples;
 mod kept_values;
 mod recalls;
 mod sent_taxes;
+mod successors;
 mod withdrawals;
 
 use std::collections::{BTreeMap, BTreeSet};

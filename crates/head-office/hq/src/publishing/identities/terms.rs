@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Change};
 use catalog::{
-    Category, CategoryDefaults, Item, ItemId, ItemValue, Record, RecordId, RecordSection,
+    Category, CategoryDefaults, Item, ItemCode, ItemId, ItemValue, Record, RecordId, RecordSection,
     RecordWrite, Reference, TaxId,
 };
 use i18n::Note;
@@ -427,6 +427,64 @@ pub(super) fn review_dependents_in_stores(
 
         let own = state.of_store(store.store)?;
         notes.extend(admin::review_dependents(&change.records, &dependents, &own));
+        own.check()?;
+    }
+    Ok(distinct(notes).collect())
+}
+
+/// Asks about barcodes that pass from one of the chain's items to another. Stores merge only their own items, so nothing
+/// else passes with them.
+pub(super) fn review_passed_barcodes(items: &[&Item], state: &ScopeState<'_>) -> Result<Vec<Note>> {
+    let mut gained = Vec::new();
+    for &item in items {
+        let known = state.item(&item.id).map_or(Vec::new(), |old| old.codes);
+        let new = item
+            .codes
+            .iter()
+            .filter(|it| it.is_universal() && !known.contains(it));
+        gained.extend(new.map(|code| (code, item)));
+    }
+
+    let holders = state.published_holders(gained.iter().map(|(code, _)| ItemCode::clone(code)))?;
+    let mut passed = BTreeMap::new();
+    for (code, new) in gained {
+        for id in holders.get(code).into_iter().flatten() {
+            if *id != new.id
+                && state.is_chains_item(id)
+                && let Some(old) = state.item(id)
+            {
+                passed.insert((RecordSection::Items, id.0.clone()), (old, new.clone()));
+            }
+        }
+    }
+    if passed.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let pairs = passed.values().cloned().collect_vec();
+    let summary = i18n::admin::PassesBarcodes {
+        count: pairs.len(),
+        old: &pairs[0].0.description,
+        new: &pairs[0].1.description,
+    };
+    let mut notes = vec![summary.note()];
+    notes.extend(admin::review_successors(&pairs, state));
+
+    for (store, keys) in state.stores_with_own_versions(&passed.keys().collect_vec(), &TERMS)? {
+        let own = state.of_store(store)?;
+        if keys.len() > LOOKUPS_MAX {
+            own.load_catalog();
+        }
+
+        let local = keys.iter().filter_map(|key| {
+            let (chains, new) = passed.get(key)?;
+            let mut old = own.item(&chains.id)?;
+            let [terms, usual] = [&old, chains].map(|it| admin::describe_sale_terms(it, &own));
+
+            old.description = format!("{} ({})", old.description, own.stores[0].name);
+            (terms != usual && !state.is_one_store()).then(|| (old, new.clone()))
+        });
+        notes.extend(admin::review_successors(&local.collect_vec(), &own));
         own.check()?;
     }
     Ok(distinct(notes).collect())
