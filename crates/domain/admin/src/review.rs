@@ -122,10 +122,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             Record::Recall(recall) if recall.is_lifted() => {
                 notes.extend(review_lift(&recall.item, &records[place..], state))
             }
-            Record::Recall(recall) if matches!(state.site(), DecisionSite::Lane(_)) => {
-                let item = state.item(&recall.item);
-                notes.extend(item.and_then(|it| review_unchecked_lots(recall, &it)));
-            }
+            Record::Recall(recall) => notes.extend(review_recall(recall, state)),
             Record::Settings(settings) => notes.extend(review_settings(settings, state)),
             _ => {}
         }
@@ -166,6 +163,25 @@ fn review_lift(id: &ItemId, later: &[&Record], state: &dyn AdminState) -> Vec<No
         .into_iter()
         .chain(stays)
         .collect()
+}
+
+/// Asks about a recall that may leave its goods on sale.
+fn review_recall(recall: &Recall, state: &dyn AdminState) -> Option<Note> {
+    let item = (state as &dyn Reference).current_item(&recall.item)?;
+    if item.archived {
+        return Some(
+            admin::RecallsArchived {
+                name: &item.description,
+            }
+            .note(),
+        );
+    }
+
+    // Head office asks for each store.
+    match state.site() {
+        DecisionSite::Lane(_) => review_unchecked_lots(recall, &item),
+        DecisionSite::HeadOffice { .. } => None,
+    }
 }
 
 /// Points out that a recall of single lots does not stop an item whose lot the registers do not ask for.

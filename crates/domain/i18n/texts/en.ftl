@@ -1235,6 +1235,7 @@ admin-code-taken = Items with a code that a store uses for other goods: { $count
 admin-recalls-namesakes = Stores use the number { $number } for different goods, and this recall reaches all of them: { $names }. To mean only one, write its barcode or its full id.
 admin-adopts-recalled = Items that their own store has recalled, but that the others would sell: { $count }, such as { $name } ({ $reason }). A store’s recall applies only there. Publish it for the chain first.
 admin-recall-unmatched = Recalls that match no item in the stores that they are for, and so stop nothing now: { $count }, namely { $names }. Check those numbers.
+admin-recalls-archived = { $name } is archived. If its barcode has passed to another item, this recall does not stop those goods. Recall them by the barcode that is printed on them.
 admin-lots-unchecked = { $name } is not tracked by lot, so its ordinary barcode or number still sells the recalled lots. Only a code that contains the lot is refused. To stop every sale, recall all lots (*), or track the item by lot.
 admin-lifts-recall = This lifts a recall of { $name } ({ $reasons }). Lots that go back on sale: { $count }, namely { $lots } (* stands for all). Recall again any that must stay off sale.
 admin-recall-stays = Head office’s recall of { $name } stays in effect ({ $reason }). Only head office can lift it.

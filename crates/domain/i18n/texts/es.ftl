@@ -1204,6 +1204,7 @@ admin-code-taken = Artículos con un código que una tienda usa para otra mercan
 admin-recalls-namesakes = Las tiendas usan el número { $number } para mercancías distintas, y esta retirada afecta a todas: { $names }. Para referirse solo a una, escriba su código de barras o su identificador completo.
 admin-adopts-recalled = Artículos que su propia tienda ha retirado, pero que las demás venderían: { $count }, como { $name } ({ $reason }). La retirada de una tienda solo se aplica allí. Publíquela antes para la cadena.
 admin-recall-unmatched = Retiradas que no corresponden a ningún artículo de las tiendas elegidas, y que por tanto no bloquean nada ahora: { $count }, a saber, { $names }. Revise esos números.
+admin-recalls-archived = { $name } está archivado. Si su código de barras ha pasado a otro artículo, esta retirada no detiene esos productos. Retírelos por el código de barras que llevan impreso.
 admin-lots-unchecked = { $name } no se controla por lotes, así que su código de barras normal o su número siguen vendiendo los lotes retirados. Solo se rechaza un código que contenga el lote. Para detener toda venta, retire todos los lotes (*) o controle el artículo por lotes.
 admin-lifts-recall = Esto levanta una retirada de { $name } ({ $reasons }). Lotes que vuelven a la venta: { $count }, a saber, { $lots } (* significa todos). Vuelva a retirar los que no deban venderse.
 admin-recall-stays = La retirada de { $name } ordenada por la central sigue en vigor ({ $reason }). Solo la central puede levantarla.

@@ -1204,6 +1204,7 @@ admin-code-taken = Articles dont un magasin utilise le code pour autre chose : {
 admin-recalls-namesakes = Les magasins utilisent le numéro { $number } pour des produits différents, et ce rappel les touche tous : { $names }. Pour n’en désigner qu’un, indiquez son code-barres ou son identifiant complet.
 admin-adopts-recalled = Articles que leur propre magasin a rappelés, mais que les autres vendraient : { $count }, comme { $name } ({ $reason }). Le rappel d’un magasin ne vaut que là. Publiez-le d’abord pour l’enseigne.
 admin-recall-unmatched = Rappels qui ne correspondent à aucun article des magasins choisis, et ne bloquent donc rien pour l’instant : { $count }, à savoir { $names }. Vérifiez ces numéros.
+admin-recalls-archived = { $name } est archivé. Si son code-barres est passé à un autre article, ce rappel n’arrête pas ces produits. Rappelez-les par le code-barres qui y est imprimé.
 admin-lots-unchecked = { $name } n’est pas suivi par lot : son code-barres ordinaire ou son numéro vend encore les lots rappelés. Seul un code qui contient le lot est refusé. Pour arrêter toute vente, rappelez tous les lots (*), ou suivez l’article par lot.
 admin-lifts-recall = Cela lève un rappel de { $name } ({ $reasons }). Lots remis en vente : { $count }, à savoir { $lots } (* signifie tous). Rappelez de nouveau ceux qui doivent rester hors vente.
 admin-recall-stays = Le rappel de { $name } par le siège reste en vigueur ({ $reason }). Seul le siège peut le lever.

@@ -65,3 +65,24 @@ async fn a_barcode_that_passes_on_names_the_terms_that_it_loses() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_recall_of_an_archived_item_says_that_it_misses_a_successor() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.publish("item_id,description,price\n80,Thing 0,3.00".to_owned())
+            .await;
+
+        for archived in ["no", "yes"] {
+            run.publish(format!("item_id,archived\n80,{archived}"))
+                .await;
+            run.publish(format!("item_id,recalled_lots,reason\n80,*,{archived}"))
+                .await;
+            assert_eq!(
+                run.questions.contains("Thing 0 is archived"),
+                archived == "yes"
+            );
+        }
+    })
+    .await;
+}
