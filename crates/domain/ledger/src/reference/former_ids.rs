@@ -31,7 +31,7 @@ impl StoreView<'_> {
     }
 
     /// Returns when one of [`Self::with_former_ids`] was merged, in Unix milliseconds.
-    pub(crate) fn merged_ms(&self, item: &ItemId) -> Result<u64> {
+    pub fn merged_ms(&self, item: &ItemId) -> Result<u64> {
         const FIELD: [&str; 1] = ItemValue::fields(["replaced_by"]);
 
         let Some(item) = self.item(item) else {

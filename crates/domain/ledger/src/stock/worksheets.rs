@@ -106,7 +106,14 @@ impl StoreView<'_> {
     ///
     /// The id under which the goods were first found gets their total, and the others are empty as of that moment. The
     /// movements of the merge then cancel out, whenever they happen.
-    pub fn count_totals(&self, lines: Vec<WorksheetLine>) -> Vec<WorksheetLine> {
+    pub fn count_totals(&self, mut lines: Vec<WorksheetLine>) -> Result<Vec<WorksheetLine>> {
+        // A lane that had not heard of a merge has found the same goods as the others.
+        for line in &mut lines {
+            let current = self.current_id(&line.item);
+            if current != line.item && self.merged_ms(&line.item)? <= line.at.unix_ms {
+                line.item = current;
+            }
+        }
         let mut totals = WorksheetLine::totals(lines);
 
         let mut by_goods = BTreeMap::<_, Vec<_>>::new();
@@ -132,7 +139,26 @@ impl StoreView<'_> {
                 line.at = first.at;
             }
         }
-        totals
+
+        // Posting empties the former ids anyway. With a line of its own, that shows in the review and can be undone.
+        let mut emptied = Vec::new();
+        for line in &totals {
+            for item in self.with_former_ids(&line.item)?.into_iter().skip(1) {
+                if self.stock_milli(&item)? != 0 && self.merged_ms(&item)? <= line.at.unix_ms {
+                    let count = ShelfCount {
+                        milli: 0,
+                        ..line.count.clone()
+                    };
+                    emptied.push(WorksheetLine {
+                        item,
+                        count,
+                        ..line.clone()
+                    });
+                }
+            }
+        }
+        totals.append(&mut emptied);
+        Ok(totals)
     }
 
     /// Returns the items and lots that a count has found, by their current ids.

@@ -109,7 +109,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         return cx.redirect(&back);
     }
 
-    let lines = read_ledger(cx, |store| Ok(store.count_totals(lines.clone())))?;
+    let lines = read_ledger(cx, |store| store.count_totals(lines.clone()))?;
     let counted = compare(cx, &lines)?;
     let uncounted = uncounted(cx, &records, &sheet, &lines)?;
     let value = |rows: &[Variance]| {

@@ -147,7 +147,7 @@ fn a_count_adds_up_whenever_its_item_is_merged() {
             }
         }
 
-        for line in store.view().count_totals(lines) {
+        for line in store.view().count_totals(lines).unwrap() {
             write(&mut store, &|at| {
                 let mut event = counted(&line.item.0, None, 0, Vec::new(), at);
                 if let Event::Stock(StockEvent::StockCounted { count, .. }) = &mut event {

@@ -1,5 +1,7 @@
 //! Fills in worksheets, and posts them to the stock ledger.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use admin::Permit;
 use api::{LaneProblem, StockTaskReply};
 use catalog::{RecordId, Reference};
@@ -279,7 +281,7 @@ impl StockDesk<'_> {
             WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
                 let totals = self
                     .store
-                    .view_tentative(|store| Ok(store.count_totals(lines)))?;
+                    .view_tentative(|store| store.count_totals(lines))?;
                 return self.post_count(sheet, totals, zeroes_uncounted).await;
             }
             WorksheetKind::Delivery => {
@@ -333,10 +335,12 @@ impl StockDesk<'_> {
         sheet: &Worksheet,
         counted: &[WorksheetLine],
     ) -> Answer<Vec<WorksheetLine>> {
-        let counted = self
-            .store
-            .view_tentative(|store| Ok(store.counted_places(counted)))?;
+        let places = counted
+            .iter()
+            .map(|line| ((line.item.clone(), line.lot.clone()), line.at.unix_ms));
+        let counted_ms = BTreeMap::from_iter(places);
 
+        let mut zeroed = BTreeSet::new();
         let mut lines = Vec::new();
         let mut after = None;
         loop {
@@ -353,14 +357,24 @@ impl StockDesk<'_> {
                             .map(Some)
                             .collect();
                     }
-                    let current = store.current_id(&item.id);
-                    lots.retain(|lot| !counted.contains(&(current.clone(), lot.clone())));
 
                     // When the count began, the stock may have been that of an item which has been merged since.
-                    let mut ids = store.with_former_ids(&item.id)?;
+                    let current = store.current_id(&item.id);
+                    let mut ids = store.with_former_ids(&current)?;
                     ids.retain(|id| store.has_stock(id) || *id == item.id);
 
-                    for (id, lot) in ids.into_iter().cartesian_product(lots) {
+                    for place in ids.into_iter().cartesian_product(lots) {
+                        let (id, lot) = place.clone();
+
+                        // A count from after a merge includes the merged item.
+                        let is_covered = match counted_ms.get(&(current.clone(), lot.clone())) {
+                            Some(ms) if id != current => store.merged_ms(&id)? <= *ms,
+                            _ => false,
+                        };
+                        if is_covered || counted_ms.contains_key(&place) || !zeroed.insert(place) {
+                            continue;
+                        }
+
                         let line = StockTaskLine {
                             item: id,
                             lot,
