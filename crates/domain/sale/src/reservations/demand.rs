@@ -79,14 +79,22 @@ pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> V
 
     let mut sold: BTreeMap<ItemId, i128> = BTreeMap::new();
     for moved in cart.live_lines().flat_map(Line::stock_moves) {
-        // The stock of a merged item is its replacement's, but an earlier reservation stays where it is.
-        let own = LimitedResource::Stock(moved.item.clone());
-        let item = if register::held_units(&cart.reservations, &own) > 0 {
-            moved.item.clone()
-        } else {
-            ctx.reference.current_id(moved.item)
-        };
-        *sold.entry(item).or_default() -= moved.milli;
+        *sold
+            .entry(ctx.reference.current_id(moved.item))
+            .or_default() -= moved.milli;
+    }
+
+    // The stock of a merged item is its replacement's, but a reservation from before the merge stays where it is.
+    for Reservation { resource, units } in &cart.reservations {
+        if let LimitedResource::Stock(former) = resource
+            && let current = ctx.reference.current_id(former)
+            && current != *former
+            && let Some(milli) = sold.get_mut(&current)
+        {
+            let held = i128::from(*units).min(*milli).max(0);
+            *milli -= held;
+            sold.insert(former.clone(), held);
+        }
     }
 
     let mut all = Vec::new();
