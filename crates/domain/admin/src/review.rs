@@ -375,7 +375,11 @@ fn review_passed_barcodes(records: &[&Record], state: &dyn AdminState) -> Vec<No
         .into_values()
         .filter(|it| !it.archived)
     {
-        let barcodes = new.codes.iter().filter(|it| it.is_universal());
+        let known = state.item(&new.id).map_or(Vec::new(), |old| old.codes);
+        let barcodes = new
+            .codes
+            .iter()
+            .filter(|it| it.is_universal() && !known.contains(it));
         let mut holders = barcodes.filter_map(|code| state.item_by_code(code));
 
         if let Some(old) = holders.find(|it| it.id != new.id) {
