@@ -60,6 +60,7 @@ pub(crate) fn review(
     notes.extend(review_set_apart(&records, state));
     notes.extend(review_shipped_goods(&records, state));
     notes.extend(review_passed_barcodes(&records, state));
+    notes.extend(review_scheduled_units(&records, state));
     notes.extend(companions::review(&change.records, state));
     notes.extend(dependents::review(&change.records, state));
     notes.dedup();
@@ -76,7 +77,6 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             Record::Item(item) => {
                 notes.extend(review_gift_card(item, state));
                 notes.extend(review_edit(item, state));
-                notes.extend(review_scheduled_unit(item, state));
                 notes.extend(review_merge(item, state));
                 latest = Some(item);
 
@@ -295,13 +295,24 @@ fn review_edit(item: &Item, state: &dyn AdminState) -> Option<Note> {
         .then(|| admin::LeavesBan { name }.note())
 }
 
-/// Asks about a new unit that a scheduled price would take back, because a price always comes with its unit.
-fn review_scheduled_unit(item: &Item, state: &dyn AdminState) -> Option<Note> {
-    let old = state.item(&item.id)?;
-    let name = &item.description;
+/// Asks about new units that a scheduled price would take back, because a price always comes with its unit.
+fn review_scheduled_units(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
+    let mut converted = written_items(records);
+    converted.retain(|id, new| state.item(id).is_some_and(|old| old.sold_by != new.sold_by));
+    if converted.is_empty() {
+        return Vec::new();
+    }
 
-    (old.sold_by != item.sold_by && state.is_scheduled(&item.id))
-        .then(|| admin::UnitScheduled { name }.note())
+    let scheduled = state.scheduled_among(&converted.keys().copied().collect());
+    converted.retain(|id, _| scheduled.contains(*id));
+
+    let notes = converted.into_values().map(|it| {
+        admin::UnitScheduled {
+            name: &it.description,
+        }
+        .note()
+    });
+    notes.collect()
 }
 
 /// Asks about an edit that makes a store's item the same goods as the chain's with its number, which then replaces it.

@@ -86,9 +86,9 @@ pub trait AdminState: Reference {
         BTreeSet::new()
     }
 
-    /// Returns whether an item has a change that has yet to start in some store.
-    fn is_scheduled(&self, _item: &ItemId) -> bool {
-        false
+    /// Returns those of `items` that have a change which has yet to start in some store.
+    fn scheduled_among(&self, _items: &BTreeSet<&ItemId>) -> BTreeSet<ItemId> {
+        BTreeSet::new()
     }
 
     /// Returns the number of stores that a change reaches.

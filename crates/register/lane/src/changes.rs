@@ -387,9 +387,13 @@ impl AdminState for LaneState<'_, '_> {
         self.store.defer_error(self.store.is_published(record)) == Some(true)
     }
 
-    fn is_scheduled(&self, item: &ItemId) -> bool {
+    fn scheduled_among(&self, items: &BTreeSet<&ItemId>) -> BTreeSet<ItemId> {
         let scheduled = self.store.defer_error(self.store.scheduled_items());
-        scheduled.is_some_and(|all| all.contains(item))
+        scheduled
+            .into_iter()
+            .flatten()
+            .filter(|id| items.contains(id))
+            .collect()
     }
 
     fn shipped_elsewhere(&self, items: &BTreeSet<&ItemId>) -> BTreeSet<(ItemId, String)> {

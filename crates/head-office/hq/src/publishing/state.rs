@@ -1072,11 +1072,9 @@ impl AdminState for ScopeState<'_> {
         sent.collect()
     }
 
-    fn is_scheduled(&self, item: &ItemId) -> bool {
-        self.stores.iter().any(|store| {
-            let scheduled = self.scheduled_items(store, [item].into_iter());
-            !self.or_default(scheduled).is_empty()
-        })
+    fn scheduled_among(&self, items: &BTreeSet<&ItemId>) -> BTreeSet<ItemId> {
+        let in_store = |store| self.or_default(self.scheduled_items(store, items.iter().copied()));
+        self.stores.iter().flat_map(in_store).collect()
     }
 
     fn store_count(&self) -> usize {
