@@ -90,7 +90,8 @@ impl Merger {
                 .map_err(|problem| vec![problem])?;
         }
 
-        let description = row.is_complete().then(|| row.get("description").to_owned());
+        let may_create_item = row.kind == ImportKind::Items && row.is_complete();
+        let description = may_create_item.then(|| row.get("description").to_owned());
         let numbered = Numbered { store, description };
         let is_count = row.kind == ImportKind::Count;
         let earlier_lines = self.stock.len();
