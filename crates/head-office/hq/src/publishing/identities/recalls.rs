@@ -15,8 +15,26 @@ use crate::publishing::slots::published_recall;
 use crate::publishing::state::ScopeState;
 use crate::{PublishScope, Result};
 
+/// Returns whether a write to `scope` reaches one of the stores.
+fn reaches(scope: &PublishScope, state: &ScopeState<'_>) -> bool {
+    state.lineage.contains(&scope.to_string())
+        || state.stores.iter().any(|it| it.scopes().contains(scope))
+}
+
+/// Returns those of some items that the scope's stores have created, or have received from a store outside it.
 fn items_in_stores(ids: impl Iterator<Item = ItemId>, state: &ScopeState<'_>) -> Result<Vec<Item>> {
-    let found = state.in_stores(ids.map(|id| (RecordSection::Items, id.0)))?;
+    let keys = Vec::from_iter(ids.map(|id| (RecordSection::Items, id.0)));
+    let mut found = state.in_stores(keys.iter().cloned())?;
+
+    for write in state.published_anywhere(&keys)?.into_values().flatten() {
+        if write.is_set()
+            && reaches(&write.scope, state)
+            && let Some(record) = write.record.apply(None)
+        {
+            found.entry(write.key).or_insert(record);
+        }
+    }
+
     let items = found.into_values().filter_map(|record| match record {
         Record::Item(item) => Some(item),
         _ => None,
@@ -258,14 +276,12 @@ fn recalls_an_item(
     }
 
     let keys = Vec::from_iter(meant.into_iter().map(|id| (RecordSection::Items, id.0)));
-    let reaches = |scope: &PublishScope| {
-        state.lineage.contains(&scope.to_string())
-            || state.stores.iter().any(|it| it.scopes().contains(scope))
-    };
     let mut published = state.published_anywhere(&keys)?.into_values().flatten();
 
-    Ok(published.any(|it| it.creates() && reaches(&it.scope))
-        || !state.in_stores(keys.into_iter())?.is_empty())
+    Ok(
+        published.any(|it| it.creates() && reaches(&it.scope, state))
+            || !state.in_stores(keys.into_iter())?.is_empty(),
+    )
 }
 
 /// Describes the stores' other goods with the number or the PLU code by which a row recalls one of the scope's items.
