@@ -9,6 +9,7 @@ mod examples;
 mod kept_values;
 mod recalls;
 mod sent_taxes;
+mod shared_numbers;
 mod successors;
 mod withdrawals;
 

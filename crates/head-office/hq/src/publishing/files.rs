@@ -145,14 +145,18 @@ impl Reference for Staged<'_, '_> {
 }
 
 /// Explains why a row for one store is left out, if its number means both one of that store's items and the chain's.
-fn ambiguity(row: &RowPatch, scope: &PublishScope, records: &dyn Reference) -> Option<String> {
-    let PublishScope::Store(store) = scope else {
-        return None;
-    };
+fn ambiguity(row: &RowPatch, staged: &Staged<'_, '_>) -> Option<String> {
+    let records: &dyn Reference = staged;
+    let tag = records.only_store_tag()?;
 
+    // In a region or a chain with one store, head office's own numbers are never in doubt.
     let number = row.get("item_id");
+    if !staged.state.is_one_store() && records.item(&number.into()).is_some() {
+        return None;
+    }
+
     let own = records
-        .current_item(&store.tag().id(number))
+        .current_item(&tag.id(number))
         .filter(|it| !it.archived)?;
     let adopted = || records.item(&records.other_stores_item(number)?);
     let chains = records.item(&number.into()).or_else(adopted).filter(|it| {
@@ -302,9 +306,7 @@ impl FileWrites {
                             row.row
                         ))
                     }
-                    FilePart::Row(row) if let Some(reason) = ambiguity(row, scope, &staged) => {
-                        Err(reason)
-                    }
+                    FilePart::Row(row) if let Some(reason) = ambiguity(row, &staged) => Err(reason),
                     FilePart::Row(row) => {
                         match read.add_row(row, &mut merger, &taxes, &mut staged, &in_stores)? {
                             Err(reason) => Err(only_in_stores(row, &staged)?.unwrap_or(reason)),

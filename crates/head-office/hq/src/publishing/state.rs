@@ -960,8 +960,12 @@ impl Reference for ScopeState<'_> {
                 .remove(number)?
         };
 
+        let is_own = |id: &ItemId| self.only_store_tag().is_some_and(|tag| tag.owns(id));
         let adopted = ids.into_iter().map(ItemId).filter(|id| {
-            id.is_from_a_store() && self.is_published(section, &id.0) && self.item(id).is_some()
+            id.is_from_a_store()
+                && !is_own(id)
+                && self.is_published(section, &id.0)
+                && self.item(id).is_some()
         });
         adopted.exactly_one().ok()
     }
