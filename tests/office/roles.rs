@@ -387,9 +387,10 @@ fn every_role_reaches_exactly_its_queries_routes_and_pages() {
 
 /// Pairs a browser with a lane in this process, as whoever is signed in there, and returns its token.
 async fn pair_in_process(lane: &lane::Lane) -> String {
+    let secret = "secret".repeat(4) + &lane.store.current_view().status.journal_seq.to_string();
     let poll = || {
         lane.access.office_access(AccessCall::Pair {
-            secret: "secret".repeat(4) + &lane.store.current_view().status.journal_seq.to_string(),
+            secret: secret.clone(),
             device: "phone".to_owned(),
             address: "192.0.2.1".to_owned(),
         })
