@@ -145,23 +145,26 @@ impl Reference for Staged<'_, '_> {
 }
 
 /// Explains why a row for one store is left out, if its number means both one of that store's items and the chain's.
-fn ambiguity(row: &RowPatch, staged: &Staged<'_, '_>) -> Option<String> {
+/// `store` also has the items that were shipped there.
+fn ambiguity(row: &RowPatch, staged: &Staged<'_, '_>, store: &ScopeState<'_>) -> Option<String> {
     let records: &dyn Reference = staged;
-    let tag = records.only_store_tag()?;
-
-    // In a region or a chain with one store, head office's own numbers are never in doubt.
     let number = row.get("item_id");
-    if !staged.state.is_one_store() && records.item(&number.into()).is_some() {
+    let own = records.current_item(&records.only_store_tag()?.id(number))?;
+
+    // A number means head office's own item before the store's, and the store's before one from another store.
+    let chains = match records.item(&number.into()) {
+        Some(chains) => {
+            let is_meant = !staged.state.is_one_store()
+                || own.archived
+                || chains.description == row.get("description");
+            (!is_meant).then_some(chains)?
+        }
+        None => store.item(&store.other_stores_item(number)?)?,
+    };
+    if chains.id == own.id || chains.is_same_goods(&own) || (chains.archived && own.archived) {
         return None;
     }
 
-    let own = records
-        .current_item(&tag.id(number))
-        .filter(|it| !it.archived)?;
-    let adopted = || records.item(&records.other_stores_item(number)?);
-    let chains = records.item(&number.into()).or_else(adopted).filter(|it| {
-        it.id != own.id && !it.is_same_goods(&own) && it.description != row.get("description")
-    })?;
     Some(format!(
         "line {}: {number} is both the chain's {} and the store's {}: write {} or {}",
         row.row,
@@ -259,6 +262,13 @@ impl FileWrites {
             state.load_catalog();
         }
 
+        // A region does not have what was shipped to its only store.
+        let only_store = match (scope, &state.stores[..]) {
+            (PublishScope::Region(_), [only]) => Some(state.of_store(only.store)?),
+            _ => None,
+        };
+        let store = only_store.as_ref().unwrap_or(state);
+
         let rows = parts.iter().filter_map(|part| match part {
             FilePart::Row(row) => Some(row),
             _ => None,
@@ -306,7 +316,9 @@ impl FileWrites {
                             row.row
                         ))
                     }
-                    FilePart::Row(row) if let Some(reason) = ambiguity(row, &staged) => Err(reason),
+                    FilePart::Row(row) if let Some(reason) = ambiguity(row, &staged, store) => {
+                        Err(reason)
+                    }
                     FilePart::Row(row) => {
                         match read.add_row(row, &mut merger, &taxes, &mut staged, &in_stores)? {
                             Err(reason) => Err(only_in_stores(row, &staged)?.unwrap_or(reason)),
@@ -338,6 +350,7 @@ impl FileWrites {
             }
         }
 
+        store.check()?;
         read.questions.extend(read.recall_doubts.questions());
 
         if read.writes.keys().flatten().count() > catalog::START_TIMES_MAX {
