@@ -1177,6 +1177,7 @@ fn item_filters(settings: &Settings) -> impl Iterator<Item = &ItemFilter> {
     rules
         .flat_map(|rule| rule.only.iter().chain(&rule.except))
         .chain(settings.not_sold.iter().map(|ban| &ban.goods))
+        .chain(settings.return_periods.iter().flat_map(|it| &it.items))
 }
 
 /// Checks the tiers, and the names in new sales bans and tender rules, where a typo lets a restricted item be sold.
