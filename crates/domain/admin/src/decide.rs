@@ -1,10 +1,10 @@
 //! The path of every change: a command becomes records, which are authorized, validated and reviewed.
 
-use std::cell::LazyCell;
+use std::cell::{LazyCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    DepartmentId, ProductId, PromotionRecord, Record, RecordId, RecordKey, RecordSection,
+    DepartmentId, ItemId, ProductId, PromotionRecord, Record, RecordId, RecordKey, RecordSection,
     RecordWrite, Reference, Relink,
 };
 
@@ -194,10 +194,13 @@ fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminS
         BTreeSet::from_iter(all.flat_map(|it| it.audience.customers))
     });
 
+    // A form must not point one of the chain's rules, for an item that the store lacks, at the store's own with that number.
+    let named = LazyCell::new(|| named_items(state));
+
     let relink = Relink {
         item: &|id| {
             let is_id = written.contains(&(RecordSection::Items, id.0.clone()))
-                || (!is_file && state.item(id).is_some());
+                || (!is_file && (state.item(id).is_some() || named.contains(id)));
             if is_id {
                 id.clone()
             } else {
@@ -232,6 +235,29 @@ fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminS
             relink.write(write);
         }
     }
+}
+
+/// Returns the items that the current settings and promotions name.
+fn named_items(state: &dyn AdminState) -> BTreeSet<ItemId> {
+    let named = RefCell::new(BTreeSet::new());
+    let collect = Relink {
+        item: &|id| {
+            named.borrow_mut().insert(id.clone());
+            id.clone()
+        },
+        product: &Clone::clone,
+        department: &Clone::clone,
+        customer: &Clone::clone,
+    };
+
+    let promotions = PromotionRecord::split(&state.promotions())
+        .into_iter()
+        .flatten();
+    let settings = Record::Settings(state.settings().as_ref().clone());
+    for mut record in promotions.map(Record::Promotion).chain([settings]) {
+        collect.record(&mut record);
+    }
+    named.take()
 }
 
 /// Returns the field that head office publishes even if it is unchanged, which overrules the stores' own edits: a price
