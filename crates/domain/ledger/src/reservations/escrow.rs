@@ -231,6 +231,23 @@ impl StoreView<'_> {
         })
     }
 
+    /// Returns whether any item's stock has a holder. Mostly none has, which saves a payment two lookups for each line.
+    pub(crate) fn has_reserved_stock(&self) -> bool {
+        *self.has_reserved_stock.get_or_init(|| {
+            // An empty id is encoded as the key's last byte.
+            let mut prefix = resource_key(&LimitedResource::Stock("".into()));
+            let last = prefix.pop();
+            debug_assert_eq!(
+                last,
+                Some(0x60),
+                "the key of an item's stock ends with its id"
+            );
+
+            let first = self.defer_error(self.tables.scan(Table::Escrow, &prefix, 1));
+            first.is_none_or(|rows| rows.iter().any(|(key, _)| key.starts_with(&prefix)))
+        })
+    }
+
     /// Returns all resources that currently have a holder.
     pub fn escrows(&self) -> Result<Vec<EscrowRecord>> {
         self.list_rows(Table::Escrow)

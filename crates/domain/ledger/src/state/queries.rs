@@ -223,6 +223,10 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
+        if !self.has_reserved_stock() {
+            return None;
+        }
+
         let ids = self.defer_error(self.with_former_ids(item))?.into_iter();
         let records =
             ids.filter_map(|id| self.defer_error(self.escrow(&LimitedResource::Stock(id))));

@@ -78,6 +78,7 @@ pub struct StoreView<'a> {
     settings: OnceCell<Arc<Settings>>,
     version: OnceCell<BookVersion>,
     tag: OnceCell<Option<StoreTag>>,
+    pub(crate) has_reserved_stock: OnceCell<bool>,
     /// If set, items and taxes are read without the layers that are more specific than this one.
     pub(crate) layer: Option<Layer>,
 }
@@ -95,6 +96,7 @@ impl<'a> StoreView<'a> {
             settings: OnceCell::new(),
             version: OnceCell::new(),
             tag: OnceCell::new(),
+            has_reserved_stock: OnceCell::new(),
             layer: None,
         }
     }
