@@ -47,7 +47,7 @@ fn edit_prices(browser: &Browser, charges: PriceProbe<'_>) {
     browser.expect_at(AVOCADO, "0.99 1.29");
 }
 
-fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>) {
+fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>, at_head_office: bool) {
     browser.open("/items/departments");
     browser.fill("Name", "Pens");
     browser.click("Save");
@@ -90,6 +90,10 @@ fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>) {
     browser.click("Archive");
     charges(BARCODE, None);
     browser.click("Undo");
+    if at_head_office {
+        browser.expect("go back on sale: 1");
+        browser.click("Save anyway");
+    }
     charges(BARCODE, Some(399));
 }
 
@@ -206,7 +210,7 @@ fn manage_items(at_head_office: bool) {
             .map_or_else(|| hq_link(&store), lane_link),
     );
     edit_prices(&browser, &charges);
-    add_and_change_in_bulk(&browser, &charges);
+    add_and_change_in_bulk(&browser, &charges, at_head_office);
     create_variants(&browser, &charges);
     import_and_export(&browser, &charges);
     edit_while_the_price_changes(&browser, &charges);

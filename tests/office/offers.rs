@@ -164,6 +164,10 @@ impl Visit<'_> {
         self.approve();
         assert_eq!(browser.value("Unverified value over"), "12.50");
         browser.click("Undo");
+        if self.at_head_office {
+            browser.expect("Settings go back to their earlier values");
+            browser.click("Save anyway");
+        }
         self.approve();
         assert_eq!(browser.value("Unverified value over"), "200.00");
 
