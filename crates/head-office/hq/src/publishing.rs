@@ -23,6 +23,7 @@ mod scopes;
 mod sent_taxes;
 mod slots;
 mod state;
+mod unreached;
 mod views;
 mod withdrawal;
 

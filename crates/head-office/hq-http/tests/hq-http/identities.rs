@@ -11,6 +11,7 @@ mod recalls;
 mod sent_taxes;
 mod shared_numbers;
 mod successors;
+mod unreached;
 mod withdrawals;
 
 use std::collections::{BTreeMap, BTreeSet};

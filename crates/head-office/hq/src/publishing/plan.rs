@@ -505,6 +505,8 @@ impl PublishPlan {
         let outcomes = self.add_writes(request, writes, &standing, &state)?;
         self.questions
             .extend(super::overrides::review(&self.writes[first..], &state)?);
+        self.questions
+            .extend(super::unreached::review(&self.writes[first..], &state)?);
         self.standing.append(&mut standing);
 
         for note in &files.omissions {
