@@ -38,6 +38,7 @@ pub use review::dependents::{concerns_dependents, review_dependents};
 pub use review::neighbors::review_neighbors;
 pub use review::regrouping::{regrouped, review_regrouping};
 pub use review::reversal::review_reversal;
+pub use review::units::{converted_items, review_promoted_units};
 pub use review::{
     describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects, review_released_lots,
     review_stock, review_successors, review_unchecked_lots, terms_only_in_store,

@@ -7,6 +7,7 @@ mod effect;
 pub(crate) mod neighbors;
 pub(crate) mod regrouping;
 pub(crate) mod reversal;
+pub(crate) mod units;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,7 +61,7 @@ pub(crate) fn review(
     notes.extend(review_set_apart(&records, state));
     notes.extend(review_shipped_goods(&records, state));
     notes.extend(review_passed_barcodes(&records, state));
-    notes.extend(review_scheduled_units(&records, state));
+    notes.extend(units::review(&change.records, state));
     notes.extend(companions::review(&change.records, state));
     notes.extend(dependents::review(&change.records, state));
     notes.dedup();
@@ -293,26 +294,6 @@ fn review_edit(item: &Item, state: &dyn AdminState) -> Option<Note> {
     banned
         .any(|it| it.matches_item(&old) && !it.matches_item(item))
         .then(|| admin::LeavesBan { name }.note())
-}
-
-/// Asks about new units that a scheduled price would take back, because a price always comes with its unit.
-fn review_scheduled_units(records: &[&Record], state: &dyn AdminState) -> Vec<Note> {
-    let mut converted = written_items(records);
-    converted.retain(|id, new| state.item(id).is_some_and(|old| old.sold_by != new.sold_by));
-    if converted.is_empty() {
-        return Vec::new();
-    }
-
-    let scheduled = state.scheduled_among(&converted.keys().copied().collect());
-    converted.retain(|id, _| scheduled.contains(*id));
-
-    let notes = converted.into_values().map(|it| {
-        admin::UnitScheduled {
-            name: &it.description,
-        }
-        .note()
-    });
-    notes.collect()
 }
 
 /// Asks about an edit that makes a store's item the same goods as the chain's with its number, which then replaces it.

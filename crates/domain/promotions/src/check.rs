@@ -310,6 +310,20 @@ impl Promotion {
             .chain(needs.map(|it| &it.selector))
             .any(|it| matches_item(it, one) != matches_item(it, other))
     }
+
+    /// Returns whether the promotion states a price, an amount or a quantity for an item. A file gives these no unit, so
+    /// they are read in the one in which the item is sold.
+    pub fn depends_on_unit_of(&self, item: &CheckItem) -> bool {
+        self.benefits.iter().any(|benefit| match &benefit.kind {
+            BenefitKind::Prices(prices) => prices.contains_key(&item.item),
+            BenefitKind::Unit { selector, steps } => {
+                let is_relative =
+                    |(least, reward): &(u32, RewardSpec)| *least <= 1 && reward.is_percent();
+                !steps.iter().all(is_relative) && matches_item(selector, item)
+            }
+            kind => kind.is_multi_buy() && selectors(kind).iter().any(|it| matches_item(it, item)),
+        })
+    }
 }
 
 fn selectors(kind: &BenefitKind) -> Vec<&Selector> {

@@ -11,6 +11,7 @@ mod recalls;
 mod sent_taxes;
 mod shared_numbers;
 mod successors;
+mod units;
 mod unreached;
 mod withdrawals;
 

@@ -8,6 +8,7 @@ mod recalls;
 mod staff;
 mod taxes;
 mod terms;
+mod units;
 
 use std::collections::BTreeSet;
 
@@ -90,6 +91,8 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         .chain(terms::review_passed_barcodes(&items, state)?)
         .chain(terms::review_moves(change, state)?)
         .chain(terms::review_variants_in_stores(change, state)?)
+        .chain(units::review_local_promotions(change, state)?)
+        .chain(units::review_local_units(change, state)?)
         .chain(taxes::review_local_taxes(change, state)?)
         .chain(taxes::review_brought_taxes(change, state)?)
         .chain(notes.into_iter().flatten())
