@@ -83,6 +83,11 @@ pub trait RecordId: for<'a> From<&'a str> + Clone {
         number_in(self.text())
     }
 
+    /// Returns the tag of the store that created the record. It is empty for head office.
+    fn tag(&self) -> &str {
+        split(self.text()).1.unwrap_or_default()
+    }
+
     /// Returns whether a store created the record, and not head office.
     fn is_from_a_store(&self) -> bool {
         split(self.text()).1.is_some()
@@ -176,6 +181,19 @@ impl dyn Reference + '_ {
             .or_else(in_only_store)
             .or_else(|| self.current_item(&self.other_stores_item(number)?))
             .map_or(id, |item| item.id)
+    }
+
+    /// At head office, returns the chain's item and that of the only store in view, if they are different goods with one
+    /// number.
+    pub fn items_sharing(&self, number: &str) -> Option<[Item; 2]> {
+        let own = self.current_item(&self.only_store_tag()?.id(number))?;
+        let chains = self
+            .item(&number.into())
+            .or_else(|| self.item(&self.other_stores_item(number)?))?;
+
+        let is_one = chains.id == own.id || chains.is_same_goods(&own);
+        let is_sold = !chains.archived || !own.archived;
+        (is_sold && !is_one).then_some([chains, own])
     }
 
     /// Returns the shortest text that means this item in a file or at a register.

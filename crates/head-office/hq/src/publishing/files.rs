@@ -40,6 +40,8 @@ pub(super) struct FileWrites {
 /// A scope's records, as the earlier rows leave them.
 struct Staged<'a, 't> {
     state: &'a ScopeState<'t>,
+    /// The scope's only store, which also has the items that were shipped there. Otherwise, the same as `state`.
+    store: &'a ScopeState<'t>,
     settings: Arc<Settings>,
     records: BTreeMap<RecordKey, Record>,
     codes: BTreeMap<ItemCode, ItemId>,
@@ -55,8 +57,18 @@ impl Staged<'_, '_> {
             {
                 None
             }
+            None if section == RecordSection::Items => self
+                .state
+                .find(section, id)
+                .or_else(|| self.shipped(id).map(Record::Item)),
             None => self.state.find(section, id),
         }
+    }
+
+    /// Returns an item that was shipped to the only store of a region.
+    fn shipped(&self, id: &str) -> Option<Item> {
+        let id = ItemId::from(id);
+        id.is_from_a_store().then(|| self.store.item(&id))?
     }
 
     fn stage(&mut self, key: &RecordKey, write: &RecordWrite) {
@@ -124,7 +136,7 @@ impl Reference for Staged<'_, '_> {
     }
 
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
-        self.state.other_stores_item(number)
+        self.store.other_stores_item(number)
     }
 
     fn only_store_tag(&self) -> Option<catalog::StoreTag> {
@@ -142,37 +154,6 @@ impl Reference for Staged<'_, '_> {
     fn settings(&self) -> Arc<Settings> {
         self.settings.clone()
     }
-}
-
-/// Explains why a row for one store is left out, if its number means both one of that store's items and the chain's.
-/// `store` also has the items that were shipped there.
-fn ambiguity(row: &RowPatch, staged: &Staged<'_, '_>, store: &ScopeState<'_>) -> Option<String> {
-    let records: &dyn Reference = staged;
-    let number = row.get("item_id");
-    let own = records.current_item(&records.only_store_tag()?.id(number))?;
-
-    // A number means head office's own item before the store's, and the store's before one from another store.
-    let chains = match records.item(&number.into()) {
-        Some(chains) => {
-            let is_meant = !staged.state.is_one_store()
-                || own.archived
-                || chains.description == row.get("description");
-            (!is_meant).then_some(chains)?
-        }
-        None => store.item(&store.other_stores_item(number)?)?,
-    };
-    if chains.id == own.id || chains.is_same_goods(&own) || (chains.archived && own.archived) {
-        return None;
-    }
-
-    Some(format!(
-        "line {}: {number} is both the chain's {} and the store's {}: write {} or {}",
-        row.row,
-        chains.description,
-        own.description,
-        chains.id.exact_code(),
-        own.id.exact_code()
-    ))
 }
 
 /// Explains why a row is left out, if its number means only items of single stores.
@@ -258,9 +239,6 @@ impl FileWrites {
             parts: vec![Err(String::new()); parts.len()],
             ..FileWrites::default()
         };
-        if parts.len() > LOOKUPS_MAX {
-            state.load_catalog();
-        }
 
         // A region does not have what was shipped to its only store.
         let only_store = match (scope, &state.stores[..]) {
@@ -268,6 +246,10 @@ impl FileWrites {
             _ => None,
         };
         let store = only_store.as_ref().unwrap_or(state);
+        if parts.len() > LOOKUPS_MAX {
+            state.load_catalog();
+            store.load_catalog();
+        }
 
         let rows = parts.iter().filter_map(|part| match part {
             FilePart::Row(row) => Some(row),
@@ -295,6 +277,7 @@ impl FileWrites {
 
         let mut staged = Staged {
             state,
+            store,
             settings: state.settings(),
             records: BTreeMap::new(),
             codes: BTreeMap::new(),
@@ -315,9 +298,6 @@ impl FileWrites {
                             "line {}: a count applies to one store at a time: choose a store",
                             row.row
                         ))
-                    }
-                    FilePart::Row(row) if let Some(reason) = ambiguity(row, &staged, store) => {
-                        Err(reason)
                     }
                     FilePart::Row(row) => {
                         match read.add_row(row, &mut merger, &taxes, &mut staged, &in_stores)? {

@@ -13,6 +13,7 @@ use catalog::{
     Import, ImportKind, ImportPlan, Item, ItemCode, ItemId, Permission, Record, RecordId,
     RecordWrite, Reference, Settings, TaxCategory, TaxId,
 };
+use itertools::Itertools;
 use maud::html;
 use model::{StockTaskLine, WorksheetKind};
 
@@ -205,7 +206,20 @@ impl Reference for Known {
     }
 
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
-        self.records.other_stores_item(number)
+        let Some(tag) = self.only_store_tag() else {
+            return self.records.other_stores_item(number);
+        };
+
+        // A page's search also finds the store's own item in this way, which would hide an adopted one from a file.
+        let from = self
+            .records
+            .items
+            .range(ItemId(ItemId::prefix_for(number))..);
+        let numbered = from
+            .map(|(id, _)| id)
+            .take_while(|id| id.number() == number);
+        let adopted = numbered.filter(|id| !tag.owns(*id)).exactly_one().ok()?;
+        self.item(&number.into()).is_none().then(|| adopted.clone())
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {

@@ -34,6 +34,36 @@ impl dyn Reference + '_ {
 }
 
 impl RowPatch {
+    /// Refuses a row from head office whose number means both one of a store's items and the chain's.
+    pub(super) fn check_item_number(
+        &self,
+        is_for_chain: bool,
+        store: &dyn Reference,
+    ) -> Result<(), ImportProblem> {
+        let number = self.get("item_id");
+        let Some([chains, own]) = store.items_sharing(number) else {
+            return Ok(());
+        };
+
+        // A number means head office's own item before the store's.
+        let is_meant =
+            is_for_chain || own.archived || chains.description == self.get("description");
+        if is_meant && !chains.id.is_from_a_store() {
+            return Ok(());
+        }
+
+        // The store's item may have been merged into one with another number.
+        let own_tag = store.only_store_tag();
+        let problem = i18n::row::SharedItemNumber {
+            number,
+            theirs: &chains.description,
+            ours: &own.description,
+            their_tag: chains.id.tag(),
+            our_tag: own_tag.iter().join(""),
+        };
+        self.refuse("item_id", problem.note())
+    }
+
     /// Replaces an employee number that several people have, or that another store gave out, with the code of the
     /// person whom the row means. Giving one person another's role would let them in, so this never guesses.
     pub(super) fn identify_employee(&mut self, store: &dyn Reference) -> Result<(), ImportProblem> {

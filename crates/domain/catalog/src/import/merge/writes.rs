@@ -82,13 +82,12 @@ impl Merger {
         mut row: RowPatch,
         store: &dyn Reference,
     ) -> Result<Vec<RecordWrite>, Vec<ImportProblem>> {
-        if row.kind == ImportKind::Employees {
-            row.identify_employee(store)
-                .map_err(|problem| vec![problem])?;
-        } else if row.kind == ImportKind::Customers {
-            row.identify_customer(store)
-                .map_err(|problem| vec![problem])?;
-        }
+        let identified = match row.kind {
+            ImportKind::Employees => row.identify_employee(store),
+            ImportKind::Customers => row.identify_customer(store),
+            _ => row.check_item_number(self.is_for_chain, store),
+        };
+        identified.map_err(|problem| vec![problem])?;
 
         let may_create_item = row.kind == ImportKind::Items && row.is_complete();
         let description = may_create_item.then(|| row.get("description").to_owned());

@@ -244,7 +244,7 @@ pub(super) fn review_namesakes(items: &[&Item], state: &ScopeState<'_>) -> Resul
             number,
             ours: &item.description,
             theirs: &chains.description,
-            tag: item.id.0.rsplit('~').next()?,
+            tag: item.id.tag(),
         };
         Some(question.note())
     }))
