@@ -1,6 +1,6 @@
 //! The path of every change: a command becomes records, which are authorized, validated and reviewed.
 
-use std::cell::{LazyCell, RefCell};
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
@@ -238,26 +238,14 @@ fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminS
 }
 
 /// Returns the items that the current settings and promotions name.
-fn named_items(state: &dyn AdminState) -> BTreeSet<ItemId> {
-    let named = RefCell::new(BTreeSet::new());
-    let collect = Relink {
-        item: &|id| {
-            named.borrow_mut().insert(id.clone());
-            id.clone()
-        },
-        product: &Clone::clone,
-        department: &Clone::clone,
-        customer: &Clone::clone,
-    };
-
+pub(crate) fn named_items(state: &dyn AdminState) -> BTreeSet<ItemId> {
     let promotions = PromotionRecord::split(&state.promotions())
         .into_iter()
         .flatten();
     let settings = Record::Settings(state.settings().as_ref().clone());
-    for mut record in promotions.map(Record::Promotion).chain([settings]) {
-        collect.record(&mut record);
-    }
-    named.take()
+
+    let records = promotions.map(Record::Promotion).chain([settings]);
+    records.flat_map(|it| it.named_items()).collect()
 }
 
 /// Returns the field that head office publishes even if it is unchanged, which overrules the stores' own edits: a price

@@ -1,5 +1,6 @@
 //! Rewrites the references that records make to items, products, departments and customers.
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -32,6 +33,25 @@ impl Settings {
         let bans = self.not_sold.iter_mut().map(|it| &mut it.goods);
 
         tenders.chain(periods).flatten().chain(bans)
+    }
+}
+
+impl Record {
+    /// Returns the other items that this record refers to.
+    pub fn named_items(&self) -> BTreeSet<ItemId> {
+        let named = RefCell::new(BTreeSet::new());
+        let collect = Relink {
+            item: &|id| {
+                named.borrow_mut().insert(id.clone());
+                id.clone()
+            },
+            product: &Clone::clone,
+            department: &Clone::clone,
+            customer: &Clone::clone,
+        };
+
+        collect.record(&mut self.clone());
+        named.take()
     }
 }
 
