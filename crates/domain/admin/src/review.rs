@@ -5,6 +5,7 @@
 pub(crate) mod dependents;
 mod effect;
 pub(crate) mod neighbors;
+mod references;
 pub(crate) mod regrouping;
 pub(crate) mod reversal;
 pub(crate) mod units;
@@ -62,6 +63,7 @@ pub(crate) fn review(
     notes.extend(review_shipped_goods(&records, state));
     notes.extend(review_passed_barcodes(&records, state));
     notes.extend(units::review(&change.records, state));
+    notes.extend(references::review(&change.records, state));
     notes.extend(companions::review(&change.records, state));
     notes.extend(dependents::review(&change.records, state));
     notes.dedup();

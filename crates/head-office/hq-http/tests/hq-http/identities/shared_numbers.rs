@@ -70,3 +70,44 @@ async fn a_row_reaches_the_chains_item_or_says_that_its_number_is_shared() {
     }
     assert_eq!(failures, [""; 0]);
 }
+
+#[tokio::test]
+async fn a_reference_to_a_shared_number_says_which_item_it_means() {
+    use catalog::FilePart::{Promotions, Settings};
+
+    let promotion =
+        "schema = 1\n[[promotion]]\nid = 'p'\nname = 'P'\nitems = ['3001']\npercent_off = 10";
+    let ban = "[[not_sold]]\ngoods = { items = ['3001'] }";
+    let files = [
+        vec![Promotions(promotion.to_owned())],
+        vec![Settings(ban.to_owned())],
+        rows("item_id,description,price,linked\n50,Thing 5,1.00,3001"),
+    ];
+
+    for case @ (is_adopted, file) in iproduct!([false, true], &files) {
+        with_chain(1, async |run| {
+            let row = |thing: usize| format!("3001,Thing {thing},1.00,{}", BARCODES[thing]);
+            let header = "item_id,description,price,gtin";
+            run.shops[1].import(&format!("{header}\n{}", row(1)), run.now_ms);
+
+            if is_adopted {
+                let item = run.start_with(&row(0)).await;
+                run.adopt(0, item).await;
+            } else {
+                run.start_with("9,Thing 9,1.00,").await;
+                run.publish(format!("{header}\n{}", row(0))).await;
+            }
+            run.sync_all().await;
+
+            for (place, is_shared) in [(1, true), (2, false)] {
+                let mut request = PublishRequest::of_files("Ada", file.clone());
+                request.scopes = vec![PublishScope::Store(run.shops[place].id())];
+                run.submit(request).await.unwrap();
+
+                let is_asked = run.questions.contains("two items have the number 3001");
+                assert_eq!(is_asked, is_shared, "{case:?}: {}", run.questions);
+            }
+        })
+        .await;
+    }
+}
