@@ -278,6 +278,11 @@ impl RecordWrite {
         })
     }
 
+    /// Returns whether this ends a recall.
+    pub fn lifts_recall(&self) -> bool {
+        matches!(self, RecordWrite::Recall(recall) if recall.is_lifted())
+    }
+
     /// Returns whether both writes give a field the same value.
     pub fn agrees(&self, other: &RecordWrite, field: &str) -> bool {
         self.states(field) && self.field_value(field) == other.field_value(field)

@@ -24,8 +24,8 @@ const IDS_SHOWN: usize = 3;
 /// The writes that a request's files ask of a scope.
 #[derive(Default)]
 pub(super) struct FileWrites {
-    /// One write for each record, by the `valid_from` of its rows.
-    pub writes: BTreeMap<Option<String>, BTreeMap<RecordKey, RecordWrite>>,
+    /// One write for each record and [`is_after_lifts`], by the `valid_from` of its rows.
+    pub writes: BTreeMap<Option<String>, BTreeMap<(RecordKey, bool), RecordWrite>>,
     /// The promotions that a file drops. Their slots are cleared, so that a wider scope's version applies again.
     pub dropped: BTreeSet<RecordKey>,
     /// A note for each cell that was left out.
@@ -185,6 +185,12 @@ fn order(part: &FilePart) -> Option<RecordSection> {
         FilePart::Promotions(_) => Some(RecordSection::Promotions),
         FilePart::Row(row) => row.kind.section(),
     }
+}
+
+/// Orders the writes to one record. A file that both lifts a recall and states lots leaves those lots recalled, which no
+/// single write can express.
+pub(super) fn is_after_lifts(write: &RecordWrite) -> bool {
+    !write.lifts_recall()
 }
 
 /// Returns the write that has the effect of two successive writes to one record.
@@ -358,11 +364,12 @@ impl FileWrites {
         }
 
         let writes = self.writes.entry(starts).or_default();
-        let write = match writes.remove(&key) {
+        let place = (key.clone(), is_after_lifts(&write));
+        let write = match writes.remove(&place) {
             Some(earlier) => combine(earlier, write),
             None => write,
         };
-        writes.insert(key.clone(), write);
+        writes.insert(place, write);
         key
     }
 

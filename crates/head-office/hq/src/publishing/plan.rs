@@ -11,7 +11,7 @@ use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::files::{FileWrites, combine};
+use super::files::{FileWrites, combine, is_after_lifts};
 use super::records::{indexable, indexable_key, is_permanent};
 use super::slots::{self, ScopedWrite, Standing, start_range};
 use super::state::{LOOKUPS_MAX, ScopeState};
@@ -397,11 +397,15 @@ fn complete_form(change: &mut admin::Change, state: &ScopeState<'_>) -> Result<(
 
 /// Sorts writes by record and start time. Two writes share both if a `valid_from` has passed, and then become one.
 fn without_overridden(mut writes: Vec<ScopedWrite>) -> Vec<ScopedWrite> {
+    writes.sort_by_key(|it| is_after_lifts(&it.record));
     writes.sort_by(|one, other| {
         (&one.key, &one.write.starts).cmp(&(&other.key, &other.write.starts))
     });
+
     writes.dedup_by(|later, first| {
-        let is_same = first.key == later.key && first.write == later.write;
+        let is_same = first.key == later.key
+            && first.write == later.write
+            && is_after_lifts(&first.record) == is_after_lifts(&later.record);
         if is_same {
             first.record = combine(first.record.clone(), later.record.clone());
         }
@@ -710,7 +714,11 @@ impl PublishPlan {
         // A value that is unchanged now may have changed by the start time.
         let may_skip =
             is_forms_promotion || (request.skips_unchanged && request.change.starts.is_none());
+        let follows_lift = published[earlier.len()..]
+            .iter()
+            .any(|it| it.record.lifts_recall());
         if may_skip
+            && !follows_lift
             && new.is_set()
             && trim_repetition(&mut new, earlier, &state.settings.time_zone)
             && (!request.is_form || before.as_ref() == new.record.as_whole())

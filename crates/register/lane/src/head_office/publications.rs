@@ -1,7 +1,7 @@
 //! Journals head office's publications as change sets. This needs no quorum, and it is harmless for several
 //! lanes to journal the same publication.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
 use catalog::{
@@ -129,9 +129,13 @@ fn add_group(
     let mut rejected = Vec::new();
 
     let writes = writes.into_iter().map(with_issuer).collect();
-    for mut write in RecordWrite::expand_recalls(writes, &store) {
+    let mut writes = RecordWrite::expand_recalls(writes, &store);
+    let replaced = take_replaced_recalls(&mut writes);
+
+    for mut write in writes {
         let key = write.key();
-        let before = store.record(&key)?.map(|record| store.in_layer(record));
+        let stored = store.record(&key)?.filter(|_| !replaced.contains(&key));
+        let before = stored.map(|record| store.in_layer(record));
 
         if let RecordWrite::Implied(record) = write {
             match *record {
@@ -208,6 +212,17 @@ fn add_group(
         )?;
     }
     staged.add(slot, complete, now_ms)
+}
+
+/// Removes each write that lifts a recall for which another write states new lots, and returns those recalls' keys.
+fn take_replaced_recalls(writes: &mut Vec<RecordWrite>) -> BTreeSet<RecordKey> {
+    let stated = writes
+        .iter()
+        .filter(|it| matches!(it, RecordWrite::Recall(_)) && !it.lifts_recall());
+    let stated = BTreeSet::from_iter(stated.map(RecordWrite::key));
+
+    let lifts = writes.extract_if(.., |it| it.lifts_recall() && stated.contains(&it.key()));
+    lifts.map(|it| it.key()).collect()
 }
 
 /// Marks a published recall as head office's. One that only comes with a shipment is the store's to lift.

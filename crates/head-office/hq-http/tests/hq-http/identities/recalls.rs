@@ -219,3 +219,29 @@ async fn a_recall_of_a_lot_names_a_store_that_does_not_ask_for_it() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_file_that_lifts_a_recall_and_repeats_a_lot_leaves_only_that_lot() {
+    for case @ (issuer, kept) in [Issuer::Store, Issuer::HeadOffice]
+        .into_iter()
+        .cartesian_product(["L1", "L2", "L3"])
+    {
+        with_chain(1, async |run| {
+            run.start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+                .await;
+            run.recall(issuer, "L1").await;
+            run.recall(issuer, "L2").await;
+
+            run.recall(issuer, &format!(",\n{},{kept}", BARCODES[0]))
+                .await;
+            for lot in ["L1", "L2", "L3"] {
+                assert_eq!(
+                    is_recalled(&run.shops[0], lot),
+                    lot == kept,
+                    "{lot} in {case:?}"
+                );
+            }
+        })
+        .await;
+    }
+}

@@ -185,6 +185,15 @@ pub(super) fn review_lifted_recalls(change: &Change, state: &ScopeState<'_>) -> 
             ));
         }
 
+        for record in &change.records {
+            if let Record::Recall(again) = record
+                && again.item == *lifted
+            {
+                released = released.iter().map(|old| old.without(again)).collect();
+            }
+        }
+        released.retain(|it| !it.is_lifted());
+
         let name = item.as_ref().map_or(lifted.number(), |it| &it.description);
         notes.extend(admin::review_released_lots(name, &released));
     }
