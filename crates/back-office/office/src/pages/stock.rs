@@ -218,7 +218,7 @@ pub(crate) fn may(cx: &Cx, records: &SiteRecords, permission: Permission) -> boo
 
 pub(crate) fn read_ledger<T>(
     cx: &Cx,
-    read: impl Fn(&StoreView<'_>) -> Result<T, TableError>,
+    mut read: impl FnMut(&StoreView<'_>) -> Result<T, TableError>,
 ) -> OfficeResult<T> {
     let mut result = None;
     cx.read_ledger(&mut |store| result = Some(read(store)))?;

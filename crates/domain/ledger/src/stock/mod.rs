@@ -36,7 +36,7 @@ use value::{Books, Cause};
 pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
 pub use position::StockLevel;
 pub use transfers::StockNews;
-pub use worksheets::{Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
+pub use worksheets::{UncountedSearch, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 
 /// The moment at which the stock in a change set counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

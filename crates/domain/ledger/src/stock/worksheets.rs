@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{EmployeeId, ItemId};
+use catalog::{EmployeeId, ItemId, Reference};
 use itertools::Itertools;
 use model::{LocalTime, ShelfCount, WorksheetKind};
 use money::UnitCost;
@@ -18,6 +18,11 @@ use super::position::{Stamp, lane_tag};
 use crate::log::apply::Rules;
 use crate::state::store::decode;
 use crate::{Entry, Hlc, Result, Rows, StoreView, Table};
+
+/// The number of items that are searched for uncounted stock in one snapshot.
+const UNCOUNTED_PAGE_ITEMS: usize = 200;
+/// The maximum number of lots of one item that a count sets to zero.
+const LOTS_MAX: usize = 1000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -79,6 +84,31 @@ impl WorksheetLine {
 pub enum WorksheetRow {
     Sheet(Worksheet),
     Line(WorksheetLine),
+}
+
+/// The progress of [`StoreView::next_uncounted`], which reads a large store in several snapshots.
+pub struct UncountedSearch<'a> {
+    sheet: &'a Worksheet,
+    /// The time at which each item or lot was counted.
+    counted_ms: BTreeMap<(ItemId, Option<String>), u64>,
+    found: BTreeSet<(ItemId, Option<String>)>,
+    after: Option<ItemId>,
+}
+
+impl<'a> UncountedSearch<'a> {
+    /// Starts a search for what is missing from `totals`, which come from [`StoreView::count_totals`].
+    pub fn new(sheet: &'a Worksheet, totals: &[WorksheetLine]) -> UncountedSearch<'a> {
+        let counted = totals
+            .iter()
+            .map(|line| ((line.item.clone(), line.lot.clone()), line.at.unix_ms));
+
+        UncountedSearch {
+            sheet,
+            counted_ms: counted.collect(),
+            found: BTreeSet::new(),
+            after: None,
+        }
+    }
 }
 
 impl StoreView<'_> {
@@ -161,12 +191,71 @@ impl StoreView<'_> {
         Ok(totals)
     }
 
-    /// Returns the items and lots that a count has found, by their current ids.
-    pub fn counted_places(&self, lines: &[WorksheetLine]) -> BTreeSet<(ItemId, Option<String>)> {
-        lines
-            .iter()
-            .map(|line| (self.current_id(&line.item), line.lot.clone()))
-            .collect()
+    /// Returns a line of zero for each item or lot that a count covers, has stock, and was not counted, for one page of
+    /// the store's items. Returns `None` after the last page.
+    pub fn next_uncounted(
+        &self,
+        search: &mut UncountedSearch<'_>,
+    ) -> Result<Option<Vec<WorksheetLine>>> {
+        if !matches!(search.sheet.kind, WorksheetKind::FullCount(_)) {
+            return Ok(None);
+        }
+
+        let page = self.stock_after(search.after.as_ref(), UNCOUNTED_PAGE_ITEMS)?;
+        let Some((last, _)) = page.last() else {
+            return Ok(None);
+        };
+        search.after = Some(last.clone());
+
+        let sheet = search.sheet;
+        let stocked = page.iter().filter(|(_, level)| level.stock.milli != 0);
+        let items = stocked.filter_map(|(id, _)| self.item(id));
+
+        let mut lines = Vec::new();
+        for item in items.filter(|item| sheet.kind.covers(item)) {
+            let mut lots = vec![None];
+            if item.selling.by_lot {
+                lots = self
+                    .lots(&item.id, LOTS_MAX)?
+                    .into_keys()
+                    .map(Some)
+                    .collect();
+            }
+
+            // When the count began, the stock may have been that of an item which has been merged since.
+            let current = self.current_id(&item.id);
+            let mut ids = self.with_former_ids(&current)?;
+            ids.retain(|id| self.has_stock(id) || *id == item.id);
+
+            for place in ids.into_iter().cartesian_product(lots) {
+                let (id, lot) = place.clone();
+
+                // A count from after a merge includes the merged item.
+                let is_covered = match search.counted_ms.get(&(current.clone(), lot.clone())) {
+                    Some(ms) if id != current => self.merged_ms(&id)? <= *ms,
+                    _ => false,
+                };
+                if is_covered
+                    || search.counted_ms.contains_key(&place)
+                    || !search.found.insert(place)
+                {
+                    continue;
+                }
+
+                lines.push(WorksheetLine {
+                    sheet: sheet.id.clone(),
+                    id: String::new(),
+                    item: id,
+                    lot,
+                    count: sheet.zero.clone(),
+                    cost: None,
+                    by: sheet.by.clone(),
+                    at: sheet.at,
+                    is_removed: false,
+                });
+            }
+        }
+        Ok(Some(lines))
     }
 
     /// Returns a posted delivery with the same items and quantities as `sheet`. It must have the same name or be from

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use catalog::{ItemId, RecordId};
-use ledger::{Worksheet, WorksheetLine, WorksheetState};
+use ledger::{UncountedSearch, Worksheet, WorksheetLine, WorksheetState};
 use maud::html;
 use model::WorksheetKind;
 
@@ -65,37 +65,21 @@ fn compare(cx: &Cx, lines: &[WorksheetLine]) -> OfficeResult<Vec<Variance>> {
     Ok(all)
 }
 
-fn uncounted(
-    cx: &Cx,
-    records: &SiteRecords,
-    sheet: &Worksheet,
-    lines: &[WorksheetLine],
-) -> OfficeResult<Vec<Variance>> {
-    let counted = read_ledger(cx, |store| Ok(store.counted_places(lines)))?;
-    let stock = cx.stock()?;
-
-    let mut all = Vec::new();
-    let items = records.items.values();
-    for item in items.filter(|item| sheet.kind.covers(item)) {
-        let mut places = vec![(None, stock.of(&item.id).milli.unwrap_or(0))];
-        if item.selling.by_lot {
-            let lots = read_ledger(cx, |store| store.lots(&item.id, usize::MAX))?;
-            places = lots
-                .into_iter()
-                .map(|(lot, milli)| (Some(lot), milli))
-                .collect();
-        }
-
-        let current = item.replacement().unwrap_or(&item.id);
-        places.retain(|(lot, milli)| {
-            *milli != 0 && !counted.contains(&(current.clone(), lot.clone()))
-        });
-        all.extend(places.into_iter().map(|(lot, expected_milli)| Variance {
-            item: item.id.clone(),
-            lot,
-            expected_milli,
-            counted_milli: None,
+/// Returns the stock that posting would remove if it set the uncounted items to zero.
+fn uncounted(cx: &Cx, sheet: &Worksheet, totals: &[WorksheetLine]) -> OfficeResult<Vec<Variance>> {
+    let mut search = UncountedSearch::new(sheet, totals);
+    let mut lines = Vec::new();
+    while let Some(page) = read_ledger(cx, |store| store.next_uncounted(&mut search))? {
+        lines.extend(page.into_iter().map(|line| WorksheetLine {
+            at: cx.site.now,
+            ..line
         }));
+    }
+
+    let mut all = compare(cx, &lines)?;
+    all.retain(|it| it.expected_milli != 0);
+    for row in &mut all {
+        row.counted_milli = None;
     }
     Ok(all)
 }
@@ -111,7 +95,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 
     let lines = read_ledger(cx, |store| store.count_totals(lines.clone()))?;
     let counted = compare(cx, &lines)?;
-    let uncounted = uncounted(cx, &records, &sheet, &lines)?;
+    let uncounted = uncounted(cx, &sheet, &lines)?;
     let value = |rows: &[Variance]| {
         let minor = sum(rows.iter().filter_map(|row| row.value_minor(&stock)));
         cx.money(amount(cx, minor))

@@ -1,7 +1,8 @@
 //! Merges the milk into another item while things are still recorded under its id.
 
 use catalog::{Item, Record};
-use model::{Cart, LimitedResource, Reservation, SaleEvent};
+use ledger::{UncountedSearch, Worksheet, WorksheetState};
+use model::{Cart, LimitedResource, Reservation, SaleEvent, WorksheetKind};
 use sale::StoreQueries;
 
 use super::*;
@@ -159,6 +160,75 @@ fn a_count_adds_up_whenever_its_item_is_merged() {
 
         let stock = ["milk", "chains"].map(|id| store.view().stock_milli(&id.into()).unwrap());
         assert_eq!(stock[0] + stock[1], 89_000, "{order}");
+    }
+}
+
+#[test]
+fn uncounted_stock_is_found_once_whenever_its_item_is_merged() {
+    for order in ["start", "merge start", "start merge"] {
+        let (mut store, mut lane) = one_lane();
+        store.change_records(vec![priced("milk", 99), priced("chains", 99)]);
+
+        let mut now_ms = fixed_time().unix_ms;
+        let mut write = |store: &mut TestStore, fact: &dyn Fn(LocalTime) -> Fact| {
+            now_ms += 60 * MINUTE_MS;
+            let hlc = Hlc {
+                wall_ms: now_ms,
+                counter: 0,
+            };
+            store.ingest(&[lane.write_at(hlc, fact(time(now_ms)))]);
+
+            ShelfCount {
+                seen: vec![(lane.lane, lane.head.next_seq)],
+                taken: Some((lane.lane, now_ms + 1)),
+                ..ShelfCount::default()
+            }
+        };
+        let mut moment = write(&mut store, &|at| delivered(None, 50_000, None, at));
+
+        let mut zero = ShelfCount::default();
+        for step in order.split(' ') {
+            if step == "start" {
+                zero = moment.clone();
+            } else {
+                let now_ms = moment.taken.unwrap().1 + MINUTE_MS;
+                set_merged_at(&mut store, "milk", Some("chains"), now_ms);
+                write(&mut store, &|at| moved("milk", -50, at));
+                moment = write(&mut store, &|at| moved("chains", 50, at));
+            }
+        }
+
+        let sheet = Worksheet {
+            id: "a".to_owned(),
+            kind: WorksheetKind::FullCount(None),
+            name: String::new(),
+            state: WorksheetState::Open,
+            by: "102".into(),
+            at: time(zero.taken.unwrap().1),
+            zero,
+            round: 0,
+        };
+        let mut search = UncountedSearch::new(&sheet, &[]);
+        let mut lines = Vec::new();
+        while let Some(page) = store.view().next_uncounted(&mut search).unwrap() {
+            lines.extend(page);
+        }
+
+        let expected = |line| store.view().expected_milli(line).unwrap();
+        let shown: i64 = lines.iter().filter_map(expected).sum();
+        assert_eq!(shown, 50_000, "{order}");
+
+        for line in lines {
+            write(&mut store, &|at| {
+                let mut event = counted(&line.item.0, None, 0, Vec::new(), at);
+                if let Event::Stock(StockEvent::StockCounted { count, .. }) = &mut event {
+                    count.clone_from(&line.count);
+                }
+                register_fact(event)
+            });
+        }
+        let stock = ["milk", "chains"].map(|id| store.view().stock_milli(&id.into()).unwrap());
+        assert_eq!(stock[0] + stock[1], 0, "{order}");
     }
 }
 

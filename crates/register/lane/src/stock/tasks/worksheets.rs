@@ -1,12 +1,11 @@
 //! Fills in worksheets, and posts them to the stock ledger.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use admin::Permit;
 use api::{LaneProblem, StockTaskReply};
-use catalog::{RecordId, Reference};
-use itertools::Itertools;
-use ledger::{Fact, LaneId, Seq, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
+use catalog::RecordId;
+use ledger::{
+    Fact, LaneId, Seq, UncountedSearch, Worksheet, WorksheetLine, WorksheetRow, WorksheetState,
+};
 use model::{
     COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask, StockTaskLine,
     StockTransferAction, WorksheetKind,
@@ -15,9 +14,6 @@ use model::{
 use super::{BATCH_BYTES, BATCH_ROWS, StockDesk, TaskResult, entered};
 use crate::register::handle::event_fact;
 use crate::shared::Answer;
-
-/// The maximum number of lots of one item that a count sets to zero.
-const LOTS_MAX: usize = 1000;
 
 fn sheet_fact(sheet: Worksheet, state: WorksheetState) -> Fact {
     Fact::Worksheet(Box::new(WorksheetRow::Sheet(Worksheet { state, ..sheet })))
@@ -335,65 +331,20 @@ impl StockDesk<'_> {
         sheet: &Worksheet,
         counted: &[WorksheetLine],
     ) -> Answer<Vec<WorksheetLine>> {
-        let places = counted
-            .iter()
-            .map(|line| ((line.item.clone(), line.lot.clone()), line.at.unix_ms));
-        let counted_ms = BTreeMap::from_iter(places);
+        let mut search = UncountedSearch::new(sheet, counted);
 
-        let mut zeroed = BTreeSet::new();
         let mut lines = Vec::new();
-        let mut after = None;
-        loop {
-            after = self.store.view_tentative(|store| {
-                let page = store.stock_after(after.as_ref(), BATCH_ROWS)?;
-                let stocked = page.iter().filter(|(_, level)| level.stock.milli != 0);
-                let items = stocked.filter_map(|(id, _)| store.item(id));
-                for item in items.filter(|item| sheet.kind.covers(item)) {
-                    let mut lots = vec![None];
-                    if item.selling.by_lot {
-                        lots = store
-                            .lots(&item.id, LOTS_MAX)?
-                            .into_keys()
-                            .map(Some)
-                            .collect();
-                    }
-
-                    // When the count began, the stock may have been that of an item which has been merged since.
-                    let current = store.current_id(&item.id);
-                    let mut ids = store.with_former_ids(&current)?;
-                    ids.retain(|id| store.has_stock(id) || *id == item.id);
-
-                    for place in ids.into_iter().cartesian_product(lots) {
-                        let (id, lot) = place.clone();
-
-                        // A count from after a merge includes the merged item.
-                        let is_covered = match counted_ms.get(&(current.clone(), lot.clone())) {
-                            Some(ms) if id != current => store.merged_ms(&id)? <= *ms,
-                            _ => false,
-                        };
-                        if is_covered || counted_ms.contains_key(&place) || !zeroed.insert(place) {
-                            continue;
-                        }
-
-                        let line = StockTaskLine {
-                            item: id,
-                            lot,
-                            milli: 0,
-                            cost: None,
-                        };
-                        lines.push(WorksheetLine {
-                            count: sheet.zero.clone(),
-                            ..self.new_line(&sheet.id, 0, line)
-                        });
-                    }
-                }
-
-                Ok(page.get(BATCH_ROWS - 1).map(|(id, _)| id.clone()))
-            })?;
-            if after.is_none() {
-                return Ok(lines);
-            }
+        while let Some(page) = self
+            .store
+            .view_tentative(|store| store.next_uncounted(&mut search))?
+        {
+            lines.extend(page.into_iter().map(|line| WorksheetLine {
+                by: self.caller.employee.id.clone(),
+                at: self.now,
+                ..line
+            }));
         }
+        Ok(lines)
     }
 
     /// Posts a count in batches. After a crash the worksheet is still open, and posting a line again changes
