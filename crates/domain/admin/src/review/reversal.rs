@@ -3,7 +3,7 @@
 //! Nobody sees the values that come back, as they would in a file or a form. Each record is therefore compared before and
 //! after, and any field of an item or an employee that is not known to be harmless raises a question.
 
-use catalog::{Employee, Item, ItemValue, Record, Reference};
+use catalog::{Employee, Item, ItemValue, Record, Reference, Settings};
 use i18n::{Note, admin};
 
 use super::{NAMES_MAX, describe_sale_terms, list, review_released_lots};
@@ -48,6 +48,9 @@ pub fn review_reversal(pairs: &[(Record, Record)], state: &dyn Reference) -> Vec
                     notes.extend(review_released_lots(&item.description, &[released]));
                 }
             }
+            (Record::Settings(old), Record::Settings(new)) if loosens_rules(old, new) => {
+                notes.push(admin::WITHDRAWS_SETTINGS.note());
+            }
             _ => {}
         }
     }
@@ -63,6 +66,16 @@ pub fn review_reversal(pairs: &[(Record, Record)], state: &dyn Reference) -> Vec
 
     notes.extend(review_terms(&edited, state));
     notes
+}
+
+/// Returns whether something may become possible that the settings have ruled out.
+fn loosens_rules(old: &Settings, new: &Settings) -> bool {
+    old.not_sold.iter().any(|ban| !new.not_sold.contains(ban))
+        || old.tenders != new.tenders
+        || old.categories != new.categories
+        || old.return_periods != new.return_periods
+        || old.permissions != new.permissions
+        || old.role_limits != new.role_limits
 }
 
 fn has_same_access(old: &Employee, new: &Employee) -> bool {
