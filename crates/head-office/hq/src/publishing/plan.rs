@@ -509,8 +509,8 @@ impl PublishPlan {
         let outcomes = self.add_writes(request, writes, &standing, &state)?;
         self.questions
             .extend(super::overrides::review(&self.writes[first..], &state)?);
-        self.questions
-            .extend(super::unreached::review(&self.writes[first..], &state)?);
+        let unreached = super::unreached::review(&self.writes[first..], &self.writes, &state)?;
+        self.questions.extend(unreached);
         self.standing.append(&mut standing);
 
         for note in &files.omissions {

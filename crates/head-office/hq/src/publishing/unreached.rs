@@ -17,32 +17,45 @@ use crate::Result;
 const LOCAL_FIELDS: [&str; 4] =
     ItemValue::fields(["description", "brand", "min_stock", Record::PRICE]);
 
+/// The number of the stores' versions that are examined. Any others get one general question.
+const EXAMINED_MAX: usize = 5000;
+/// The number of characters of a value that a question shows, and how many of them precede the first difference.
+const VALUE_CHARS_MAX: usize = 80;
+const CONTEXT_CHARS: usize = 30;
+
 /// A record as its scope will have it.
 struct Intended<'a> {
     write: &'a ScopedWrite,
     record: Record,
-    /// The changed fields that every store should follow.
+    /// The fields that every store should follow.
     fields: BTreeSet<RecordField>,
 }
 
 impl<'a> Intended<'a> {
     fn of(write: &'a ScopedWrite, state: &ScopeState<'_>) -> Option<Intended<'a>> {
-        let is_layered = !matches!(
-            write.key.0,
-            RecordSection::Stock
-                | RecordSection::Recalls
-                | RecordSection::Photos
-                | RecordSection::Departments
-        );
-        if !is_layered || !write.is_set() {
+        use RecordSection::{Employees, Items, Promotions, Settings, Taxes};
+
+        let section = write.key.0;
+        let is_to_scope = state.lineage.contains(&write.scope.to_string());
+        let is_dropped = section == Promotions && is_to_scope;
+        let is_layered = matches!(section, Items | Employees | Taxes | Promotions | Settings);
+        if !is_layered || !(write.is_set() || is_dropped) {
             return None;
         }
 
-        let before = state.find(write.key.0, &write.key.1)?;
-        let record = write.record.apply(Some(&before))?;
+        let before = state.find(section, &write.key.1);
+        let record = write.record.apply(before.as_ref())?;
+        let fields = match before {
+            Some(before) => {
+                let mut changed = before.changed_fields(&record);
+                changed.retain(|field| matters(field, &before, &record));
+                changed
+            }
+            // A narrower scope may have had the record first.
+            None if matches!(section, Items | Employees) => write.record.fields(),
+            None => BTreeSet::new(),
+        };
 
-        let mut fields = before.changed_fields(&record);
-        fields.retain(|field| matters(field, &before, &record));
         (!fields.is_empty()).then_some(Intended {
             write,
             record,
@@ -58,46 +71,61 @@ fn matters(field: &str, one: &Record, other: &Record) -> bool {
             field == Record::PRICE && one.sold_by != other.sold_by
         }
         (Record::Employee(_), _) if field == "name" => false,
+        (Record::Promotion(one), Record::Promotion(other)) => one.text != other.text,
         (Record::Tax(one), Record::Tax(other)) => one.with_rates_of(other) != *one,
         _ => one.field_value(field) != other.field_value(field),
     }
 }
 
-/// Returns a record's name, and the value of one of its fields. It never shows a PIN's hash.
-fn describe(record: &Record, field: &str, store: &ScopeState<'_>) -> [String; 2] {
-    const VALUE_CHARS_MAX: usize = 80;
-
-    let label = field.replace('_', " ");
+fn name_of(record: &Record, field: &str) -> String {
     match record {
-        Record::Item(item) if field == Record::PRICE => [
-            item.description.clone(),
-            format!("{}/{}", item.exact_price(), item.sold_by.symbol()),
-        ],
-        Record::Item(item) if ["tax", "age_min", "deposit", "linked"].contains(&field) => [
-            item.description.clone(),
-            format!("“{}”", admin::describe_sale_terms(item, store)),
-        ],
-        Record::Tax(tax) => [tax.name.clone(), tax.rate.to_string()],
-        Record::Employee(one) if field == "pin_hash" => [one.name.clone(), "PIN".to_owned()],
-        _ => {
-            let name = match record {
-                Record::Item(item) => item.description.clone(),
-                Record::Employee(one) => one.name.clone(),
-                Record::Promotion(one) if !one.is_removed() => one.name(),
-                Record::Settings(_) => label,
-                other => other.key().1,
-            };
-            let value = match record {
-                Record::Promotion(one) => one.text.split_whitespace().join(" "),
-                _ => record.field_value(field).replace(['"', '{', '}'], ""),
-            };
-            [name, format!("“{value:.VALUE_CHARS_MAX$}”")]
-        }
+        Record::Item(item) => item.description.clone(),
+        Record::Employee(one) => one.name.clone(),
+        Record::Tax(tax) => tax.name.clone(),
+        Record::Promotion(one) if !one.is_removed() => one.name(),
+        Record::Settings(_) => field.replace('_', " "),
+        other => other.key().1,
     }
 }
 
-/// Reviews the `writes` to one scope, which include those that end its pilots.
-pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Vec<Question>> {
+/// Describes the value of a field. It never shows the hash of a PIN.
+fn describe(record: &Record, field: &str, store: &ScopeState<'_>) -> String {
+    match record {
+        Record::Item(item) if field == Record::PRICE => {
+            format!("{}/{}", item.exact_price(), item.sold_by.symbol())
+        }
+        Record::Item(item) if ["tax", "age_min", "deposit", "linked"].contains(&field) => {
+            admin::describe_sale_terms(item, store)
+        }
+        Record::Tax(tax) => tax.rate.to_string(),
+        Record::Employee(_) if field == "pin_hash" => "PIN".to_owned(),
+        Record::Promotion(one) => one.text.split_whitespace().join(" "),
+        _ => record.field_value(field).replace(['"', '{', '}'], ""),
+    }
+}
+
+/// Cuts two values down to the part in which they begin to differ.
+fn excerpts([one, other]: [String; 2]) -> [String; 2] {
+    let same = one.chars().zip(other.chars()).take_while(|(a, b)| a == b);
+    let skipped = same.count().saturating_sub(CONTEXT_CHARS);
+
+    [one, other].map(|value| {
+        let mut rest = value.chars().skip(skipped);
+        let shown = String::from_iter(rest.by_ref().take(VALUE_CHARS_MAX));
+
+        let start = if skipped > 0 { "…" } else { "" };
+        let end = if rest.next().is_some() { "…" } else { "" };
+        format!("{start}{shown}{end}")
+    })
+}
+
+/// Reviews the `writes` to one scope, which include those that end its pilots. `planned` also has the writes of the same
+/// request to narrower scopes.
+pub(super) fn review(
+    writes: &[ScopedWrite],
+    planned: &[ScopedWrite],
+    state: &ScopeState<'_>,
+) -> Result<Vec<Question>> {
     let intended = writes.iter().filter_map(|it| Intended::of(it, state));
     let intended = BTreeMap::from_iter(intended.map(|it| (&it.write.key, it)));
     if intended.is_empty() {
@@ -107,15 +135,25 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
     let keys = intended.keys().copied().collect_vec();
     let fields = intended.values().flat_map(|it| &it.fields);
     let fields = fields.map(|it| &**it).unique().collect_vec();
-    let by_record = writes.iter().into_group_map_by(|it| &it.key);
+
+    let mut by_record = BTreeMap::<_, Vec<_>>::new();
+    for write in planned {
+        by_record.entry(&write.key).or_default().push(write);
+    }
+
+    let versions = state.stores_with_own_versions(&keys, &fields)?;
+    let total: usize = versions.values().map(BTreeSet::len).sum();
+    let versions = versions
+        .into_iter()
+        .flat_map(|(store, keys)| keys.into_iter().map(move |key| (store, key)));
 
     let mut found = BTreeMap::<_, (BTreeSet<RecordKey>, _)>::new();
-    for (store, keys) in state.stores_with_own_versions(&keys, &fields)? {
+    for (store, keys) in &versions.take(EXAMINED_MAX).chunk_by(|(store, _)| *store) {
         let own = state.of_store(store)?;
         let settings = &own.settings;
         let scopes = own.stores[0].scopes();
 
-        for key in keys {
+        for (_, key) in keys {
             let Intended {
                 write,
                 record,
@@ -133,20 +171,26 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
             };
 
             for field in fields.iter().filter(|it| matters(it, &kept, record)) {
-                let [name, old] = describe(&kept, field, &own);
-                let [_, new] = describe(record, field, &own);
-                let example = [own.stores[0].name.clone(), name, old, new];
+                let example = || {
+                    let [old, new] = excerpts([&kept, record].map(|it| describe(it, field, &own)));
+                    [own.stores[0].name.clone(), name_of(&kept, field), old, new]
+                };
 
-                let kind = (key.0, field.clone(), store);
-                let (records, _) = found.entry(kind).or_insert((BTreeSet::new(), example));
+                let (records, _) = found
+                    .entry((key.0, field.clone()))
+                    .or_insert_with(|| (BTreeSet::new(), example()));
                 records.insert(key.clone());
             }
         }
         own.check()?;
     }
 
-    let notes = found.into_values().map(|(records, example)| {
-        let [store, name, old, new] = example;
+    let mut notes = Vec::new();
+    if total > EXAMINED_MAX {
+        let count = total - EXAMINED_MAX;
+        notes.push(i18n::admin::MayKeepOtherValues { count }.note());
+    }
+    for (records, [store, name, old, new]) in found.into_values() {
         let question = i18n::admin::KeepsOtherValue {
             count: records.len(),
             store,
@@ -154,7 +198,7 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
             old,
             new,
         };
-        question.note()
-    });
-    Ok(distinct(notes.collect()).map(Question).collect())
+        notes.push(question.note());
+    }
+    Ok(distinct(notes).map(Question).collect())
 }

@@ -75,3 +75,33 @@ async fn a_change_that_a_store_will_not_follow_is_questioned() {
     }
     assert_eq!(failures, [""; 0]);
 }
+
+#[tokio::test]
+async fn a_record_that_a_narrower_scope_had_first_is_questioned_too() {
+    let cases = [
+        (
+            "item_id,description,price,age_min",
+            ["80,Thing 8,2.00,18", "80,Thing 8,2.00,21"],
+        ),
+        (
+            "employee_id,name,role,pin,left",
+            ["70,Eve,cashier,5820,no", "70,Eve,cashier,5820,yes"],
+        ),
+    ];
+
+    for case @ (scope, (header, [narrower, wider])) in iproduct!(["region", "store"], cases) {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            run.publish_locally(scope, &format!("{header}\n{narrower}"))
+                .await;
+
+            run.publish(format!("{header}\n{wider}")).await;
+            assert!(
+                run.questions.contains(QUESTION),
+                "{case:?}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}
