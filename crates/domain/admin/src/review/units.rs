@@ -42,6 +42,10 @@ pub(super) fn review(records: &[Record], state: &dyn AdminState) -> Vec<Note> {
 
 /// Names the current and future promotions whose meaning changes with the unit of one of these items.
 pub fn review_promoted_units(converted: &[&Item], state: &dyn AdminState) -> Vec<Note> {
+    if converted.is_empty() {
+        return Vec::new();
+    }
+
     // A store keeps only promotions that can be parsed.
     let Ok(file) = PromotionFile::parse(&state.promotions()) else {
         return Vec::new();

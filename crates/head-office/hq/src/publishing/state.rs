@@ -465,10 +465,10 @@ impl<'a> ScopeState<'a> {
     }
 
     /// Returns each record as each of the stores has last written it, the latest first.
-    pub fn versions_in_stores(
+    pub fn versions_by_store(
         &self,
         keys: impl Iterator<Item = RecordKey>,
-    ) -> Result<BTreeMap<RecordKey, Vec<Record>>> {
+    ) -> Result<Vec<(StoreId, Record)>> {
         let sql =
             "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 ORDER BY ms DESC";
         let keys = BTreeSet::from_iter(keys.map(indexable_key));
@@ -479,12 +479,25 @@ impl<'a> ScopeState<'a> {
 
         let stores = BTreeSet::from_iter(self.stores.iter().map(|it| it.store));
         let mut seen = BTreeSet::new();
-        let mut versions = BTreeMap::<_, Vec<_>>::new();
+        let mut versions = Vec::new();
         for (store, Cbor(own)) in found {
             let key = indexable_key(own.change.record.key());
-            if stores.contains(&store) && seen.insert((store, key.clone())) {
-                versions.entry(key).or_default().push(own.change.record);
+            if stores.contains(&store) && seen.insert((store, key)) {
+                versions.push((store, own.change.record));
             }
+        }
+        Ok(versions)
+    }
+
+    /// Like [`Self::versions_by_store`], grouped by record.
+    pub fn versions_in_stores(
+        &self,
+        keys: impl Iterator<Item = RecordKey>,
+    ) -> Result<BTreeMap<RecordKey, Vec<Record>>> {
+        let mut versions = BTreeMap::<_, Vec<_>>::new();
+        for (_, record) in self.versions_by_store(keys)? {
+            let key = indexable_key(record.key());
+            versions.entry(key).or_default().push(record);
         }
         Ok(versions)
     }
