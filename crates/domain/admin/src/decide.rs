@@ -10,8 +10,8 @@ use catalog::{
 
 use crate::{
     Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Change, Decision, DecisionSite,
-    ItemFields, Permit, categories, companions, employees, items, products, review, taxes,
-    validation,
+    ItemFields, Permit, Question, categories, companions, employees, items, products, review,
+    taxes, validation,
 };
 
 /// Decides on a request. The caller writes the change, and nothing else, in the actor's name.
@@ -78,6 +78,7 @@ fn try_decide(
     let coupons = validation::Coupons::new(state);
     let mut currency = state.settings().currency;
     let mut skipped_items = BTreeSet::new();
+    let mut replaced = BTreeMap::new();
 
     for mut write in writes {
         let key = write.key();
@@ -130,6 +131,7 @@ fn try_decide(
         match validation::check(before.as_ref(), &record, currency, &coupons, state) {
             Ok(()) if key.0 == RecordSection::Stock && skipped_items.contains(&key.1) => {}
             Ok(()) => {
+                replaced.extend(before.filter(|old| *old != record).map(|old| (key, old)));
                 change.writes.extend(write);
                 change.records.push(record);
             }
@@ -152,6 +154,7 @@ fn try_decide(
 
     if !request.is_confirmed {
         let mut questions = review::review(actor, &change, &offers, applies_defaults, state);
+        questions.extend(review::scheduled::review(&change, &replaced, state).map(Question));
         questions.extend(review::review_renamed_staff(&change, is_file, state));
         if is_file {
             questions.extend(review::review_ended_terms(&change, state));

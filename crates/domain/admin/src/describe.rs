@@ -26,28 +26,7 @@ pub fn describe_with(
     names: &dyn Fn(Mention<'_>) -> Option<String>,
 ) -> String {
     let item = |id: &ItemId| names(Mention::Item(id)).unwrap_or_else(|| id.0.clone());
-    let name_of = |record: &Record| match record {
-        Record::Item(one) => one.description.clone(),
-        Record::Employee(one) => one.name.clone(),
-        Record::Department(one) if one.is_removed() => one.id.0.clone(),
-        Record::Department(one) => history::Department { name: &one.name }.localize(locale),
-        Record::Tax(one) => one.name.clone(),
-        Record::Customer(one) => one.id.0.clone(),
-        Record::Promotion(one) if one.section() == PromotionSection::Promotion => {
-            history::Promotion { name: one.name() }.localize(locale)
-        }
-        Record::Promotion(_) => history::PROMOTIONS.localize(locale).to_owned(),
-        Record::Settings(_) => history::SETTINGS.localize(locale).to_owned(),
-        Record::Recall(one) => history::Recall {
-            name: item(&one.item),
-        }
-        .localize(locale),
-        Record::Photo(one) => history::Photo {
-            name: item(&one.item),
-        }
-        .localize(locale),
-        Record::Stock { item: id, .. } => item(id),
-    };
+    let name_of = |record: &Record| name_with(record, locale, &item);
 
     let name = &name_of(after);
     let changed = |[old, new]: [String; 2]| history::Changed { name, old, new }.localize(locale);
@@ -107,6 +86,36 @@ pub fn describe_with(
                 format!("{edited} ({fields})")
             }
         }
+    }
+}
+
+/// Returns what people call a record.
+pub(crate) fn name_of(record: &Record, locale: Locale) -> String {
+    name_with(record, locale, &|id| id.0.clone())
+}
+
+fn name_with(record: &Record, locale: Locale, item: &dyn Fn(&ItemId) -> String) -> String {
+    match record {
+        Record::Item(one) => one.description.clone(),
+        Record::Employee(one) => one.name.clone(),
+        Record::Department(one) if one.is_removed() => one.id.0.clone(),
+        Record::Department(one) => history::Department { name: &one.name }.localize(locale),
+        Record::Tax(one) => one.name.clone(),
+        Record::Customer(one) => one.id.0.clone(),
+        Record::Promotion(one) if one.section() == PromotionSection::Promotion => {
+            history::Promotion { name: one.name() }.localize(locale)
+        }
+        Record::Promotion(_) => history::PROMOTIONS.localize(locale).to_owned(),
+        Record::Settings(_) => history::SETTINGS.localize(locale).to_owned(),
+        Record::Recall(one) => history::Recall {
+            name: item(&one.item),
+        }
+        .localize(locale),
+        Record::Photo(one) => history::Photo {
+            name: item(&one.item),
+        }
+        .localize(locale),
+        Record::Stock { item: id, .. } => item(id),
     }
 }
 

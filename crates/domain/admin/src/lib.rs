@@ -46,6 +46,6 @@ pub use review::{
 pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;
 pub use settings::{SettingsError, settings_error};
-pub use state::{AdminState, DecisionSite};
+pub use state::{AdminState, DecisionSite, ScheduledWrite};
 pub use taxes::{follow_twins, twin_of};
 pub use validation::{card_data_error, promotions_error, record_error};

@@ -8,6 +8,7 @@ pub(crate) mod neighbors;
 mod references;
 pub(crate) mod regrouping;
 pub(crate) mod reversal;
+pub(crate) mod scheduled;
 pub(crate) mod units;
 
 use std::cmp::Reverse;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Category, Employee, Item, ItemId, Reference, TaxCategory};
+use catalog::{Category, Employee, Item, ItemId, RecordKey, RecordWrite, Reference, TaxCategory};
 use model::LocalTime;
 use money::UnitCost;
 
@@ -13,6 +13,13 @@ pub enum DecisionSite {
     Lane(u32),
     /// Head office, which does not know all of the stores' own records. New ids are derived from `seed`.
     HeadOffice { seed: u64 },
+}
+
+/// A write that is waiting for its start time.
+#[derive(Clone, Debug)]
+pub struct ScheduledWrite {
+    pub starts_ms: u64,
+    pub write: RecordWrite,
 }
 
 /// The current records of a store, a region or the chain.
@@ -89,6 +96,11 @@ pub trait AdminState: Reference {
     /// Returns those of `items` that have a change which has yet to start in some store.
     fn scheduled_among(&self, _items: &BTreeSet<&ItemId>) -> BTreeSet<ItemId> {
         BTreeSet::new()
+    }
+
+    /// Returns the waiting writes to these records that would replace a change in some store.
+    fn scheduled_writes(&self, _keys: &BTreeSet<&RecordKey>) -> Vec<ScheduledWrite> {
+        Vec::new()
     }
 
     /// Returns the number of stores that a change reaches.

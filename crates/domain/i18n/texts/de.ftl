@@ -1221,6 +1221,7 @@ admin-set-apart = Artikel, die die neue Vorgabe nicht übernehmen, weil sie von 
 admin-own-items-lack-defaults = Artikel, die eine Filiale selbst angelegt hat und die die Vorgaben der Kette für { $category } nicht erhalten: { $count }, etwa { $name }. Sie behalten Steuer, Mindestalter und EBT-Einstellung. Um das danach zu ändern, öffnen Sie die Kategorie für diese Filiale und wählen Sie „Auf alle Artikel anwenden“.
 admin-unit-changed = { $name } wird in einer anderen Einheit verkauft. Bestand, Einkaufspreis und Aktionen werden nicht umgerechnet. Zählen Sie den Artikel danach und prüfen Sie das Übrige.
 admin-unit-scheduled = Für { $name } ist eine Änderung geplant. Ist es ein Preis, gilt er für die alte Einheit und stellt diese beim Start wieder her. Stornieren Sie ihn, oder planen Sie ihn erneut.
+admin-scheduled-back = Datensätze, bei denen eine zuvor geplante Änderung den jetzigen Wert zurückbringt: { $count }. Zum Beispiel gilt diese Änderung an { $name } nur bis zum { $day }. Um sie zu behalten, planen Sie sie auch für diesen Beginn.
 admin-unit-in-promotion = Die Aktion „{ $offer }“ nennt für { $name } einen Preis, einen Betrag oder eine Menge, die dann für die neue Einheit gelten. Ändern Sie auch diese Aktion.
 admin-promotion-in-other-unit = { $store } verkauft { $name } in einer anderen Einheit. Preis, Betrag oder Menge der Aktion „{ $offer }“ gelten dort für diese Einheit.
 admin-leaves-ban = Ein Verkaufsverbot gilt dann nicht mehr für { $name }.

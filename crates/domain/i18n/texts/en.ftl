@@ -1252,6 +1252,7 @@ admin-set-apart = Items that do not take the new default, because they differ fr
 admin-own-items-lack-defaults = Items that a store has added itself, and that do not get the chain’s defaults for { $category }: { $count }, such as { $name }. They keep their tax, minimum age and EBT setting. To change that afterward, open the category for that store, and choose “Apply to all items”.
 admin-unit-changed = { $name } will be sold in another unit, and its stock, cost and promotions are not converted. Count it afterward, and check the others.
 admin-unit-scheduled = { $name } has a scheduled change. If that is a price, it is for the old unit, and brings that unit back when it starts. Cancel it, or schedule it again.
+admin-scheduled-back = Records for which an earlier scheduled change brings the present value back: { $count }. For example, this change to { $name } lasts only until { $day }. To keep it, schedule it for that start too.
 admin-unit-in-promotion = The promotion “{ $offer }” has a price, an amount or a quantity for { $name }, which will be read in the new unit. Change that promotion too.
 admin-promotion-in-other-unit = { $store } sells { $name } in another unit. The price, amount or quantity of the promotion “{ $offer }” will be read in that unit there.
 admin-leaves-ban = A sales ban will no longer apply to { $name }.

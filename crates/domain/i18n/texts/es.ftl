@@ -1221,6 +1221,7 @@ admin-set-apart = Artículos que no toman el nuevo valor predeterminado porque d
 admin-own-items-lack-defaults = Artículos que una tienda añadió por su cuenta y que no reciben los valores de la cadena para { $category }: { $count }, como { $name }. Conservan su impuesto, edad mínima y ajuste de EBT. Para cambiarlo después, abra la categoría en esa tienda y elija «Aplicar a todos los artículos».
 admin-unit-changed = { $name } se venderá en otra unidad, y sus existencias, su coste y sus promociones no se convierten. Cuéntelo después y revise lo demás.
 admin-unit-scheduled = { $name } tiene un cambio programado. Si es un precio, corresponde a la unidad anterior y la restablecerá cuando empiece. Cancélelo o prográmelo de nuevo.
+admin-scheduled-back = Registros en los que un cambio programado antes restablece el valor actual: { $count }. Por ejemplo, este cambio de { $name } solo dura hasta el { $day }. Para conservarlo, prográmelo también para ese inicio.
 admin-unit-in-promotion = La promoción «{ $offer }» tiene un precio, un importe o una cantidad para { $name }, que se aplicarán a la nueva unidad. Cambie también esa promoción.
 admin-promotion-in-other-unit = { $store } vende { $name } en otra unidad. Allí, el precio, el importe o la cantidad de la promoción «{ $offer }» se aplicarán a esa unidad.
 admin-leaves-ban = Una prohibición de venta dejará de aplicarse a { $name }.

@@ -1221,6 +1221,7 @@ admin-set-apart = Articles qui ne prennent pas la nouvelle valeur par défaut, c
 admin-own-items-lack-defaults = Articles qu’un magasin a ajoutés lui-même et qui ne reçoivent pas les valeurs de l’enseigne pour { $category } : { $count }, comme { $name }. Ils gardent leur taxe, leur âge minimum et leur réglage EBT. Pour changer cela ensuite, ouvrez la catégorie pour ce magasin et choisissez « Appliquer à tous les articles ».
 admin-unit-changed = { $name } sera vendu dans une autre unité, sans conversion de son stock, de son coût ni de ses promotions. Comptez-le ensuite et vérifiez le reste.
 admin-unit-scheduled = Une modification est programmée pour { $name }. Si c’est un prix, il vaut pour l’ancienne unité et la rétablira à son entrée en vigueur. Annulez-le, ou programmez-le de nouveau.
+admin-scheduled-back = Fiches pour lesquelles une modification déjà programmée rétablira la valeur actuelle : { $count }. Par exemple, cette modification de { $name } ne dure que jusqu’au { $day }. Pour la garder, programmez-la aussi pour ce début.
 admin-unit-in-promotion = La promotion « { $offer } » fixe un prix, un montant ou une quantité pour { $name }, qui vaudront pour la nouvelle unité. Modifiez aussi cette promotion.
 admin-promotion-in-other-unit = { $store } vend { $name } dans une autre unité. Le prix, le montant ou la quantité de la promotion « { $offer } » y vaudront pour cette unité.
 admin-leaves-ban = Une interdiction de vente ne s’appliquera plus à { $name }.

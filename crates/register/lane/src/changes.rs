@@ -396,6 +396,26 @@ impl AdminState for LaneState<'_, '_> {
             .collect()
     }
 
+    fn scheduled_writes(&self, keys: &BTreeSet<&catalog::RecordKey>) -> Vec<admin::ScheduledWrite> {
+        let ids = self.store.defer_error(self.store.scheduled_change_sets());
+        let sets = ids.into_iter().flatten().filter_map(|id| {
+            self.store
+                .defer_error(self.store.scheduled_change_set(&id))?
+        });
+
+        let mut writes = Vec::new();
+        for set in sets {
+            let starts_ms = set.id.ms;
+            let wanted = set
+                .changes
+                .iter()
+                .filter(|it| keys.contains(&it.record.key()));
+            let stated = wanted.filter_map(|it| it.scheduled_write(starts_ms));
+            writes.extend(stated.map(|write| admin::ScheduledWrite { starts_ms, write }));
+        }
+        writes
+    }
+
     fn shipped_elsewhere(&self, items: &BTreeSet<&ItemId>) -> BTreeSet<(ItemId, String)> {
         let shipped = self.store.defer_error(self.store.shipped_items());
 

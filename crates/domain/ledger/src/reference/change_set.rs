@@ -120,6 +120,26 @@ pub struct RecordChange {
 }
 
 impl RecordChange {
+    /// Returns the values that a change which starts at `starts_ms` sets, or `None` if it only empties slots.
+    pub fn scheduled_write(&self, starts_ms: u64) -> Option<RecordWrite> {
+        let fields = match &self.published {
+            Some(published) if published.slot.action != catalog::SlotAction::Set => return None,
+            Some(published) => published
+                .fields
+                .iter()
+                .map(|it| it.clone().into())
+                .collect(),
+            None => {
+                let all = self.record.compare_fields(&self.record).into_iter();
+                all.map(|(field, _)| field)
+                    .chain(self.revisions.listed_fields().map(|it| it.clone().into()))
+                    .filter(|field| self.revisions.of(field).ms >= starts_ms)
+                    .collect()
+            }
+        };
+        Some(RecordWrite::select(&self.record, fields))
+    }
+
     /// Returns a change whose values apply only where nothing else does. No withdrawal removes them.
     pub(crate) fn fallback(record: Record) -> RecordChange {
         let yielded = Revision {

@@ -8,6 +8,7 @@ mod dependents;
 mod examples;
 mod kept_values;
 mod recalls;
+mod scheduled;
 mod sent_taxes;
 mod shared_numbers;
 mod successors;

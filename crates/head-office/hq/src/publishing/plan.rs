@@ -471,7 +471,7 @@ impl PublishPlan {
                 write.starts = None;
             }
 
-            for record in self.decide(request, command, &state)? {
+            for record in self.decide(request, command, write.starts.clone(), &state)? {
                 let key = indexable_key(record.key());
                 // A row with a later start may refer to an item that this request creates.
                 if key.0 == RecordSection::Items && state.find(key.0, &key.1).is_none() {
@@ -532,6 +532,7 @@ impl PublishPlan {
         &mut self,
         request: &PublishRequest,
         command: AdminCommand,
+        starts: Option<String>,
         state: &ScopeState<'_>,
     ) -> Result<Vec<RecordWrite>> {
         match &command {
@@ -555,7 +556,10 @@ impl PublishPlan {
         };
 
         // The questions of all scopes are asked together, and approvers see them even once they are answered.
-        let change = AdminRequest::new(command);
+        let change = AdminRequest {
+            starts,
+            ..AdminRequest::new(command)
+        };
         let mut decision = admin::decide(&request.actor, change.clone(), state);
         if let Decision::Question(questions) = &decision {
             self.questions.retain(|it| !questions.contains(it));

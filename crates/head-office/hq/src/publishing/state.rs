@@ -1094,6 +1094,29 @@ impl AdminState for ScopeState<'_> {
         self.stores.iter().flat_map(in_store).collect()
     }
 
+    fn scheduled_writes(&self, keys: &BTreeSet<&RecordKey>) -> Vec<admin::ScheduledWrite> {
+        let standing = self.or_default(slots::standing(self.tx, keys.iter().copied()));
+
+        // A wider scope's write stays below this scope's.
+        let own = self.lineage.iter().rfind(|it| !it.is_empty());
+        let replaces = |scope: &PublishScope| {
+            let name = scope.to_string();
+            let is_narrower = !self.lineage.contains(&name)
+                && self.stores.iter().any(|it| it.scopes().contains(scope));
+            own == Some(&name) || is_narrower
+        };
+
+        let waiting = standing
+            .into_values()
+            .flatten()
+            .filter(|it| it.is_set() && it.write.starts.is_some() && replaces(&it.scope));
+        let writes = waiting.map(|it| admin::ScheduledWrite {
+            starts_ms: it.write.in_zone(&self.settings.time_zone).ms,
+            write: it.record,
+        });
+        writes.filter(|it| it.starts_ms > self.now_ms).collect()
+    }
+
     fn store_count(&self) -> usize {
         self.stores.len()
     }

@@ -1,0 +1,68 @@
+//! Changes a value while a file that repeats the old one is waiting for its start.
+
+use itertools::iproduct;
+
+use super::*;
+
+const FAR_AHEAD: &str = "2040-03-01T06:00";
+
+impl Run {
+    async fn schedule(&mut self, scope: PublishScope, file: &str, starts: Option<&str>) {
+        let mut request = PublishRequest::of_files("Ada", rows(file));
+        request.scopes = vec![scope];
+        request.change.starts = starts.map(str::to_owned);
+
+        self.submit(request).await.unwrap();
+        self.sync_all().await;
+    }
+}
+
+#[tokio::test]
+async fn a_change_that_a_waiting_file_will_undo_is_questioned() {
+    // Each case has a header, the present row, the waiting one, and the change.
+    let cases = [
+        (
+            "item_id,price,age_min",
+            ["80,2.00,18", "80,2.20,18", "80,2.00,21"],
+            true,
+        ),
+        (
+            "item_id,price,age_min",
+            ["80,2.00,18", "80,2.00,18", "80,2.10,18"],
+            true,
+        ),
+        (
+            "item_id,price,age_min",
+            ["80,2.00,18", "80,2.20,18", "80,2.10,18"],
+            false,
+        ),
+        (
+            "tax_id,name,rate",
+            ["t9,Liquor,10", "t9,Liquor,10", "t9,Liquor,12"],
+            true,
+        ),
+    ];
+    let starts = [None, Some("2040-02-01T06:00"), Some(FAR_AHEAD)];
+
+    for case @ ((header, rows, is_undone), starts) in iproduct!(cases, starts) {
+        with_chain(1, async |run| {
+            let [present, waiting, change] = rows.map(|row| format!("{header}\n{row}"));
+            run.start_with("9,Thing 9,1.00,").await;
+            run.publish("item_id,description,price\n80,Thing 8,2.00".to_owned())
+                .await;
+
+            run.publish(present).await;
+            run.schedule(PublishScope::Chain, &waiting, Some(FAR_AHEAD))
+                .await;
+            run.schedule(PublishScope::Chain, &change, starts).await;
+
+            assert_eq!(
+                run.questions.contains("lasts only until"),
+                is_undone && starts != Some(FAR_AHEAD),
+                "{case:?}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}
