@@ -1201,6 +1201,7 @@ admin-merges-unlike = Merged items whose names have no word in common: { $count 
 admin-splits-item = Items of a store that match several of the chain’s: { $count }. For example, { $name } becomes both { $one } and { $other }. Each barcode sells its own item, but one of them gets all of the stock and the store’s promotions. Count them afterward.
 admin-terms-only-in-store = Items that have a minimum age, a deposit or a linked item in a store, but none at head office ({ $terms }): { $count }, namely { $names }. That store keeps its own. All other stores sell these items without them, until head office publishes them.
 admin-drops-scheduled = Merged items with a scheduled change that will no longer start: { $count }. One of them is { $name }. Schedule it again afterward.
+admin-adopts-scheduled = Items with a scheduled change that will start only in their own store: { $count }. One of them is { $name }. Schedule it for the other stores too.
 admin-reuses-number = Numbers that a store already uses for something else: { $count }. For example, { $number } is { $ours } there, and would become { $theirs }. Choose another number unless the two are the same.
 admin-takes-code = Labels that would sell another item: { $count }. For example, { $code } sells { $ours }, and would sell { $theirs }.
 admin-shares-number = The number { $number } keeps meaning the chain's { $theirs }. In files, write { $number }~{ $tag } for { $ours }.

@@ -1170,6 +1170,7 @@ admin-merges-unlike = Artículos fusionados cuyos nombres no tienen ninguna pala
 admin-splits-item = Artículos de una tienda que coinciden con varios de la cadena: { $count }. Por ejemplo, { $name } pasa a ser { $one } y también { $other }. Cada código de barras vende su propio artículo, pero uno de ellos recibe todas las existencias y las promociones de la tienda. Cuéntelos después.
 admin-terms-only-in-store = Artículos que tienen edad mínima, depósito o un artículo vinculado en una tienda, pero no en la central ({ $terms }): { $count }, a saber, { $names }. Esa tienda conserva sus condiciones. Las demás venden estos artículos sin ellas hasta que la central las publique.
 admin-drops-scheduled = Artículos unidos con un cambio programado que ya no empezará: { $count }. Uno de ellos es { $name }. Vuelva a programarlo después.
+admin-adopts-scheduled = Artículos con un cambio programado que solo empezará en su propia tienda: { $count }. Uno de ellos es { $name }. Prográmelo también para las demás tiendas.
 admin-reuses-number = Números que una tienda ya usa para otra cosa: { $count }. Por ejemplo, allí { $number } es { $ours } y pasaría a ser { $theirs }. Elija otro número si no son lo mismo.
 admin-takes-code = Etiquetas que venderían otro artículo: { $count }. Por ejemplo, { $code } vende { $ours } y pasaría a vender { $theirs }.
 admin-shares-number = El número { $number } sigue designando { $theirs } de la cadena. En los archivos, escriba { $number }~{ $tag } para { $ours }.

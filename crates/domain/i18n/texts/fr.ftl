@@ -1170,6 +1170,7 @@ admin-merges-unlike = Articles fusionnés dont les noms n’ont aucun mot en com
 admin-splits-item = Articles d’un magasin qui correspondent à plusieurs articles de l’enseigne : { $count }. Par exemple, { $name } devient à la fois { $one } et { $other }. Chaque code-barres vend son propre article, mais l’un d’eux reçoit tout le stock et les promotions du magasin. Comptez-les ensuite.
 admin-terms-only-in-store = Articles qui ont un âge minimum, une consigne ou un article lié dans un magasin, mais pas au siège ({ $terms }) : { $count }, à savoir { $names }. Ce magasin garde ses conditions. Tous les autres vendent ces articles sans, tant que le siège ne les a pas publiées.
 admin-drops-scheduled = Articles fusionnés dont une modification planifiée ne commencera plus : { $count }. L’un d’eux est { $name }. Planifiez-la de nouveau ensuite.
+admin-adopts-scheduled = Articles dont une modification programmée ne commencera que dans leur propre magasin : { $count }. L’un d’eux est { $name }. Programmez-la aussi pour les autres magasins.
 admin-reuses-number = Numéros qu’un magasin utilise déjà pour autre chose : { $count }. Par exemple, { $number } y désigne { $ours } et deviendrait { $theirs }. Choisissez un autre numéro s’il ne s’agit pas de la même chose.
 admin-takes-code = Étiquettes qui vendraient un autre article : { $count }. Par exemple, { $code } vend { $ours } et vendrait { $theirs }.
 admin-shares-number = Le numéro { $number } désigne toujours { $theirs } de l’enseigne. Dans les fichiers, écrivez { $number }~{ $tag } pour { $ours }.

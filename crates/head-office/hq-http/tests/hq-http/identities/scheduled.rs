@@ -66,3 +66,22 @@ async fn a_change_that_a_waiting_file_will_undo_is_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn an_adoption_says_that_it_leaves_a_scheduled_change_behind() {
+    for is_scheduled in [false, true] {
+        with_chain(1, async |run| {
+            let item = run.start_with("7,Thing 5,1.00,").await;
+            if is_scheduled {
+                let home = PublishScope::Store(run.shops[0].id());
+                run.schedule(home, "item_id,price\n7,1.20", Some(FAR_AHEAD))
+                    .await;
+            }
+
+            run.adopt(0, item).await;
+            let is_asked = run.questions.contains("only in their own store");
+            assert_eq!(is_asked, is_scheduled, "{}", run.questions);
+        })
+        .await;
+    }
+}

@@ -53,6 +53,25 @@ pub(super) fn review_partial_adoptions(
     }))
 }
 
+/// Asks about a store's items that spread to others without the changes that are scheduled for them there.
+pub(super) fn review_scheduled_adoptions(items: &[&Item], state: &ScopeState<'_>) -> Option<Note> {
+    let mut adopted = items.to_vec();
+    adopted.retain(|it| {
+        it.id.is_from_a_store() && !state.is_published(RecordSection::Items, &it.id.0)
+    });
+    if adopted.is_empty() || state.is_one_store() {
+        return None;
+    }
+
+    let scheduled = state.scheduled_among(&adopted.iter().map(|it| &it.id).collect());
+    let name = &adopted
+        .iter()
+        .find(|it| scheduled.contains(&it.id))?
+        .description;
+    let count = scheduled.len();
+    Some(i18n::admin::AdoptsScheduled { count, name }.note())
+}
+
 /// Asks about items for several stores, including later ones, that need an item which only one of them has.
 pub(super) fn review_local_companions(change: &Change, state: &ScopeState<'_>) -> Option<Note> {
     if state.is_one_store() {
