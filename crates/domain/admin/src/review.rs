@@ -855,6 +855,21 @@ pub(crate) fn review_renamed_staff(
     })
 }
 
+/// Asks about a file that lets people who have left sign in again, as an old staff list does.
+pub(crate) fn review_returning_staff(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    let returning = change.records.iter().filter_map(|record| match record {
+        Record::Employee(new) if !new.left && state.employee(&new.id)?.left => Some(&new.name),
+        _ => None,
+    });
+    let names = returning.collect_vec();
+
+    let question = admin::WithdrawalRestoresAccess {
+        count: names.len(),
+        names: list(&names),
+    };
+    (!names.is_empty()).then(|| Question(question.note()))
+}
+
 /// Asks about a file that sets people's PINs again, as an old staff list does.
 pub(crate) fn review_reset_pins(change: &Change, state: &dyn AdminState) -> Option<Question> {
     let mut reset = change.records.iter().filter_map(|record| {

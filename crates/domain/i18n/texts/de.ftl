@@ -1195,6 +1195,7 @@ admin-withdraws-terms = Artikel, deren Steuer, Mindestalter, Pfand oder verknüp
 admin-withdraws-other-values = Artikel, die ihre früheren Codes, Kategorien, Bestandteile, EBT-Angaben oder anderen Verkaufsregeln zurückerhalten: { $count }, nämlich { $names }.
 admin-withdrawal-restores-items = Archivierte Artikel, die wieder verkauft werden: { $count }, nämlich { $names }.
 admin-withdrawal-restores-access = Mitarbeiter, die ihren früheren Zugang zurückerhalten: { $count }, nämlich { $names }. Prüfen Sie, ob alle ihn haben sollen, besonders Ausgeschiedene.
+admin-restores-own-staff = Mitarbeitende, die eine Filiale entfernt oder herabgestuft hat und die ihren Zugang zurückerhalten: { $count }, nämlich { $names }.
 admin-withdraws-rate = Die Steuer { $name } geht in mindestens einer Filiale von { $old } auf { $new } zurück.
 admin-withdraws-settings = Einstellungen erhalten ihre früheren Werte zurück. Prüfen Sie danach Verkaufsverbote, Berechtigungen und Kategorievorgaben.
 admin-doubles-item = Artikel, die die Kette schon unter einer anderen Nummer führt: { $count }. Zum Beispiel hat { $name } die Nummer { $number }. Beide blieben getrennt: Ein gemeinsamer Barcode geht auf diesen Artikel über, Bestand, Steuer, Altersprüfung und Aktionen aber nicht. Ändern Sie stattdessen den vorhandenen Artikel.

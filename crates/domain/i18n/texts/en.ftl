@@ -1226,6 +1226,7 @@ admin-withdraws-terms = Items whose tax, minimum age, deposit or linked item cha
 admin-withdraws-other-values = Items that get back their earlier codes, category, components, EBT term or other rules of sale: { $count }, namely { $names }.
 admin-withdrawal-restores-items = Archived items that go back on sale: { $count }, namely { $names }.
 admin-withdrawal-restores-access = Employees who get back their earlier access: { $count }, namely { $names }. Check that each should have it, especially anybody who has left.
+admin-restores-own-staff = Employees whom a store has removed or given a lower role, and who get their access back: { $count }, namely { $names }.
 admin-withdraws-rate = The tax { $name } goes back from { $old } to { $new } in at least one store.
 admin-withdraws-settings = Settings go back to their earlier values. Check any sales bans, permissions and category defaults afterward.
 admin-doubles-item = Items that the chain already sells under another number: { $count }. For example, { $name } is { $number }. The two would stay separate: a shared barcode moves to this one, but the stock, tax, age check and promotions do not. Change the existing item instead.

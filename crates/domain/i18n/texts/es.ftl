@@ -1195,6 +1195,7 @@ admin-withdraws-terms = Artículos cuyo impuesto, edad mínima, depósito o art�
 admin-withdraws-other-values = Artículos que recuperan sus códigos, categoría, componentes, condición de EBT u otras reglas de venta anteriores: { $count }, a saber, { $names }.
 admin-withdrawal-restores-items = Artículos archivados que vuelven a la venta: { $count }, a saber, { $names }.
 admin-withdrawal-restores-access = Empleados que recuperan su acceso anterior: { $count }, a saber, { $names }. Compruebe que todos deben tenerlo, sobre todo quienes ya se han ido.
+admin-restores-own-staff = Empleados a los que una tienda dio de baja o asignó un rol inferior, y que recuperan su acceso: { $count }, a saber { $names }.
 admin-withdraws-rate = El impuesto { $name } vuelve del { $old } al { $new } en al menos una tienda.
 admin-withdraws-settings = Los ajustes vuelven a sus valores anteriores. Revise después las prohibiciones de venta, los permisos y los valores de las categorías.
 admin-doubles-item = Artículos que la cadena ya vende con otro número: { $count }. Por ejemplo, { $name } es el { $number }. Los dos quedarían separados: un código de barras común pasa a este, pero las existencias, el impuesto, el control de edad y las promociones no. Cambie mejor el artículo existente.

@@ -1195,6 +1195,7 @@ admin-withdraws-terms = Articles dont la taxe, l’âge minimum, la consigne ou 
 admin-withdraws-other-values = Articles qui retrouvent leurs anciens codes, catégorie, composants, statut EBT ou autres règles de vente : { $count }, à savoir { $names }.
 admin-withdrawal-restores-items = Articles archivés remis en vente : { $count }, à savoir { $names }.
 admin-withdrawal-restores-access = Employés qui retrouvent leur accès antérieur : { $count }, à savoir { $names }. Vérifiez que chacun doit l’avoir, surtout ceux qui sont partis.
+admin-restores-own-staff = Employés qu’un magasin a retirés ou rétrogradés, et qui retrouvent leur accès : { $count }, à savoir { $names }.
 admin-withdraws-rate = La taxe { $name } repasse de { $old } à { $new } dans au moins un magasin.
 admin-withdraws-settings = Des paramètres reprennent leurs valeurs antérieures. Vérifiez ensuite les interdictions de vente, les autorisations et les valeurs par défaut des catégories.
 admin-doubles-item = Articles que l’enseigne vend déjà sous un autre numéro : { $count }. Par exemple, { $name } porte le numéro { $number }. Les deux resteraient distincts : un code-barres commun passe à celui-ci, mais pas le stock, la taxe, le contrôle d’âge ni les promotions. Modifiez plutôt l’article existant.

@@ -141,9 +141,49 @@ fn review_lists(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Vec<No
     Ok(notes.collect())
 }
 
+/// Asks about the people who get back access that a store has taken away.
+fn review_staff(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let staff = writes
+        .iter()
+        .filter(|it| it.is_set() && it.key.0 == RecordSection::Employees);
+    let mut staff = BTreeMap::from_iter(staff.map(|it| (&it.key, it)));
+
+    // The rules ask about an employee whom only one store has.
+    staff.retain(|(section, id), _| state.is_published(*section, id));
+
+    let mut restored = Vec::new();
+    for (id, key) in state.writers_of(&staff.keys().copied().collect_vec())? {
+        let store = state.of_store(id)?;
+        let settings = &store.settings;
+        let write = staff[&key];
+        let at_ms = write.write.in_zone(&settings.time_zone).ms;
+
+        let mut slots = store.slots(&key)?;
+        let [has_own_status, has_own_role] =
+            ["left", "role"].map(|field| slots.in_effect(field, settings, at_ms).is_none());
+        let old = slots.resolve(settings, at_ms);
+        slots.published.push(write.clone());
+
+        if let (Some(Record::Employee(old)), Some(Record::Employee(new))) =
+            (old, slots.resolve(settings, at_ms))
+            && !new.left
+            && ((old.left && has_own_status) || (old.role < new.role && has_own_role))
+        {
+            restored.push(format!("{} · {}", old.name, store.stores[0].name));
+        }
+    }
+
+    let question = i18n::admin::RestoresOwnStaff {
+        count: restored.len(),
+        names: super::identities::list(&restored),
+    };
+    Ok((!restored.is_empty()).then(|| question.note()))
+}
+
 pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Vec<Question>> {
+    let staff = review_staff(writes, state)?;
     if state.stores.len() < 2 {
-        return Ok(Vec::new());
+        return Ok(Vec::from_iter(staff.map(Question)));
     }
 
     let mut changed = BTreeMap::new();
@@ -246,5 +286,10 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
     }
 
     notes.extend(review_lists(writes, state)?);
-    Ok(notes.into_iter().chain(rest).map(Question).collect())
+    Ok(notes
+        .into_iter()
+        .chain(staff)
+        .chain(rest)
+        .map(Question)
+        .collect())
 }
