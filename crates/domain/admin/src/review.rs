@@ -48,7 +48,7 @@ pub(crate) fn review(
     state: &dyn AdminState,
 ) -> Vec<Question> {
     let records = Vec::from_iter(&change.records);
-    let mut notes = effect::review(&change.records, offers, state);
+    let mut notes = effect::review(change, offers, state);
     notes.extend(review_records(&records, actor, state));
     notes.extend(review_promotions(offers, actor, state));
     notes.extend(review_taken_numbers(&records, state));

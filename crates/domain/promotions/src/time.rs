@@ -232,6 +232,19 @@ impl Schedule {
 }
 
 impl Validity {
+    /// Returns whether both can apply on one day, as far as their first and last days and their weekdays show.
+    pub fn may_overlap(&self, other: &Validity) -> bool {
+        let ends_before = |one: &Validity, other: &Validity| {
+            let days = one.days().1.zip(other.days().0);
+            days.is_some_and(|(last, first)| last < first)
+        };
+        let shares_weekday = self.weekdays.is_empty()
+            || other.weekdays.is_empty()
+            || self.weekdays.iter().any(|it| other.weekdays.contains(it));
+
+        shares_weekday && !ends_before(self, other) && !ends_before(other, self)
+    }
+
     /// Returns the first and the last day, taking the windows into account.
     pub fn days(&self) -> (Option<Day>, Option<Day>) {
         let day = |second: i64| Day(second.div_euclid(SECONDS_PER_DAY));

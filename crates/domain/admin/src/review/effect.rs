@@ -4,17 +4,18 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Item, ItemId, PromotionRecord, Record};
+use catalog::{Item, ItemId, Record};
 use i18n::{Note, admin};
 use itertools::Itertools;
+use model::LocalTime;
 use money::{Currency, Money, Quantity};
 use promotions::{
     Basket, BasketLine, CompiledBook, Day, ExampleBasket, Instant, Pricing, Promotion,
-    PromotionFile, Shopper,
+    PromotionFile, Shopper, Validity,
 };
 
 use super::product_name;
-use crate::AdminState;
+use crate::{AdminState, Change};
 
 /// The price of an item or of an example basket is pointed out if it moves by more than this.
 const LARGE_CHANGE_PERCENT: i128 = 30;
@@ -30,8 +31,9 @@ const CATALOG_SHARE: usize = 4;
 /// The number of recent sales that are priced again. With fewer than the minimum, single items stand in for them.
 const BASKETS_MIN: usize = 20;
 const BASKETS_MAX: usize = 200;
-/// The number of new promotions that are tried on an example basket.
+/// The number of new promotions that are tried on every item, and on an example basket.
 const EXAMPLES_MAX: usize = 5;
+const STACKING_EXAMPLES_MAX: usize = 50;
 const DEPARTMENTS_NAMED_MAX: usize = 3;
 const DAY_MS: u64 = 24 * 3_600_000;
 
@@ -42,11 +44,8 @@ struct Edited<'a> {
 }
 
 /// Reviews the size of a change. `offers` holds its new and changed promotions.
-pub(super) fn review(
-    records: &[Record],
-    offers: &PromotionFile,
-    state: &dyn AdminState,
-) -> Vec<Note> {
+pub(super) fn review(change: &Change, offers: &PromotionFile, state: &dyn AdminState) -> Vec<Note> {
+    let records = &change.records;
     let mut edited = BTreeMap::new();
     let mut prices = Vec::new();
     for record in records {
@@ -69,7 +68,8 @@ pub(super) fn review(
         notes.extend(review_baskets(&edited, records, offers, state));
     }
 
-    notes.extend(review_markdowns(&edited, state));
+    let start = super::scheduled::start_of(change, state);
+    notes.extend(review_markdowns(&edited, start, state));
 
     // These come last, because a list of them may be cut off.
     notes.extend(prices);
@@ -288,29 +288,40 @@ fn review_baskets(
         .iter()
         .sorted_by_key(|it| it.price.minor())
         .collect_vec();
-    let mut books = vec![after];
-    for mut file in narrower_files(records, state) {
-        file.promotions
-            .retain(|it| current.promotions.iter().all(|other| other.id != it.id));
-        let mut both = current.clone();
-        both.promotions.extend(file.promotions);
-        books.extend(book(&both, &running));
-    }
+    let files = files_in_stores(&current, records, state);
 
-    for offer in running.iter().take(EXAMPLES_MAX) {
+    for offer in running.iter().take(STACKING_EXAMPLES_MAX) {
         let basket = ExampleBasket::new(offer, &items, currency).basket();
-        notes.extend(
-            books
-                .iter()
-                .find_map(|book| review_stacking(offer, &basket, book)),
-        );
+        let mut when = offer.when.clone();
+        when.from = when.from.max(Some(today));
+
+        let mut beside = running.clone();
+        beside.retain(|it| it.when.may_overlap(&when));
+        notes.extend(files.iter().find_map(|file| {
+            review_stacking(
+                offer,
+                &basket,
+                &book(&running_during(file, &when), &beside)?,
+            )
+        }));
     }
     notes
+}
+
+/// Returns the promotions of a file that can run at some time during `when`, as if they ran at all times.
+fn running_during(file: &PromotionFile, when: &Validity) -> PromotionFile {
+    let mut file = file.clone();
+    file.promotions.retain(|it| it.when.may_overlap(when));
+    for promotion in &mut file.promotions {
+        promotion.when = Validity::default();
+    }
+    file
 }
 
 /// Asks about lowered prices that a running promotion lowers further.
 fn review_markdowns(
     edited: &BTreeMap<&ItemId, Edited<'_>>,
+    start: LocalTime,
     state: &dyn AdminState,
 ) -> Option<Note> {
     let currency = state.settings().currency;
@@ -320,12 +331,27 @@ fn review_markdowns(
         .peekable();
     lowered.peek()?;
 
-    let file = PromotionFile::parse(&state.promotions()).ok()?;
-    let book = Book::new(file, &[], state.now().into(), currency)?;
+    let day = Some(Day::local(start.into()));
+    let first_day = Validity {
+        from: day,
+        until: day,
+        ..Validity::default()
+    };
+
+    let shared = PromotionFile::parse(&state.promotions()).unwrap_or_default();
+    let files = files_in_stores(&shared, &[], state);
+    let running = files.iter().map(|it| running_during(it, &first_day));
+    let books = running
+        .filter(|it| !it.promotions.is_empty())
+        .filter_map(|it| Book::new(it, &[], start.into(), currency))
+        .collect_vec();
+
     let mut discounted = lowered.filter_map(|Edited { new, .. }| {
         let basket = basket_of_one(new);
-        let (pricing, total) = book.price(&basket);
-        (total < regular_minor(&basket)).then_some((new, pricing, total))
+        books.iter().find_map(|book| {
+            let (pricing, total) = book.price(&basket);
+            (total < regular_minor(&basket)).then_some((new, pricing, total))
+        })
     });
 
     let (item, pricing, total) = discounted.next()?;
@@ -371,16 +397,29 @@ fn review_discounts(
     })
 }
 
-/// Returns the promotions that each of some single stores would have in addition.
-fn narrower_files(records: &[Record], state: &dyn AdminState) -> Vec<PromotionFile> {
+/// Returns the `shared` promotions, followed by each different set that some stores have with their narrower ones.
+fn files_in_stores(
+    shared: &PromotionFile,
+    records: &[Record],
+    state: &dyn AdminState,
+) -> Vec<PromotionFile> {
     let offers = records.iter().filter_map(|record| match record {
         Record::Promotion(one) => Some(one),
         _ => None,
     });
-    let sets = state.narrower_promotions(&offers.collect_vec()).into_iter();
-    let parse =
-        |records: Vec<PromotionRecord>| PromotionFile::parse(&promotions::assemble(&records)).ok();
-    sets.filter_map(parse).collect()
+
+    let mut files = vec![shared.clone()];
+    for set in state.narrower_promotions(&offers.collect_vec()) {
+        // A register offers nothing from an unreadable file.
+        let mut own = PromotionFile::parse(&promotions::assemble(&set)).unwrap_or_default();
+        own.promotions
+            .retain(|it| shared.promotions.iter().all(|other| other.id != it.id));
+
+        let mut both = shared.clone();
+        both.promotions.append(&mut own.promotions);
+        files.push(both);
+    }
+    files
 }
 
 /// Asks if recent sales would have come to a very different total. Without any, one of each item stands in.

@@ -11,6 +11,7 @@ mod recalls;
 mod scheduled;
 mod sent_taxes;
 mod shared_numbers;
+mod stacking;
 mod staff;
 mod successors;
 mod units;

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use catalog::{LayerWrite, PromotionRecord, Record, RecordKey, RecordSection, RecordWrite};
 use itertools::Itertools;
+use ledger::StoreId;
 use promotions::PromotionFile;
 use toml::Value;
 
 use super::plan::end_pilots;
-use super::slots::{self, ScopedWrite};
+use super::slots::{self, OwnWrite, ScopedWrite};
 use super::state::ScopeState;
 use crate::Result;
-use crate::sql::{Tx, params};
+use crate::sql::{Cbor, Tx, params};
 
 /// A promotion without its id and its name.
 struct Offer {
@@ -167,8 +168,8 @@ fn with_id_of(new: &RecordWrite, pilot: &RecordWrite) -> Option<RecordWrite> {
     is_generated.then(|| Record::Promotion(renamed).into())
 }
 
-/// Returns the different sets of promotions that regions and single stores of a scope have been sent, without the
-/// pilots that `offers` roll out.
+/// Returns the different sets of promotions that regions and single stores of a scope have been sent or have made
+/// themselves, without the pilots that `offers` roll out.
 pub(super) fn running_beside(
     tx: &Tx<'_>,
     offers: &[&PromotionRecord],
@@ -193,6 +194,16 @@ pub(super) fn running_beside(
             && Offer::of(&it.record).is_some_and(|old| !new.contains(&old.terms))
     });
 
+    let sql = "SELECT store, body FROM store_write WHERE section = $1 ORDER BY ms";
+    let mut made = BTreeMap::<_, BTreeMap<_, _>>::new();
+    for (store, Cbor(own)) in
+        tx.fetch::<(StoreId, Cbor<OwnWrite>)>(sql, params![RecordSection::Promotions])?
+    {
+        if let Record::Promotion(one) = own.change.record {
+            made.entry(store).or_default().insert(one.id.clone(), one);
+        }
+    }
+
     let mut sets = Vec::new();
     for store in &state.stores {
         let scopes = store.scopes();
@@ -200,10 +211,14 @@ pub(super) fn running_beside(
             .values()
             .filter(|it| scopes.contains(&it.scope))
             .sorted_by_key(|it| it.write.layer);
-        let own = BTreeMap::from_iter(own.filter_map(|it| match it.record.as_whole()? {
-            Record::Promotion(one) => Some((&one.id, one.clone())),
+        let sent = own.filter_map(|it| match it.record.as_whole()? {
+            Record::Promotion(one) => Some((one.id.clone(), one.clone())),
             _ => None,
-        }));
+        });
+
+        let mut own = made.remove(&store.store).unwrap_or_default();
+        own.extend(sent);
+        own.retain(|id, one| !one.is_removed() && !rolled_out.contains(&id));
 
         let set = Vec::from_iter(own.into_values());
         if !set.is_empty() && !sets.contains(&set) {
