@@ -23,6 +23,7 @@ use crate::Result;
 pub(super) use merges::follow_pending_merges;
 pub(super) use recalls::{RecallDoubts, other_names};
 pub(super) use taxes::missing_sent_taxes;
+pub(super) use terms::is_regrouped;
 
 /// The number of different meanings of one id that a question lists.
 const NAMES_MAX: usize = 5;

@@ -70,3 +70,20 @@ async fn a_markdown_names_a_promotion_of_any_store() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_move_names_a_promotion_of_any_store_that_it_joins_or_leaves() {
+    for case @ (origin, row) in iproduct!(ORIGINS, ["80,Snacks", "81,Wine"]) {
+        with_chain(1, async |run| {
+            run.start_with_a_promotion(origin, "").await;
+
+            run.publish(format!("item_id,department\n{row}")).await;
+            assert!(
+                run.questions.contains("Wine days"),
+                "{case:?}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}

@@ -321,13 +321,20 @@ pub(super) fn review_variants_in_stores(
     Ok(distinct(notes).collect())
 }
 
-/// Asks about items that move out of a store's rules, or to a category for which it has defaults of its own. Only new
+/// Returns whether a rule or a promotion may select one version of an item and not the other.
+pub(in crate::publishing) fn is_regrouped(old: &Item, new: &Item) -> bool {
+    old.category() != new.category()
+        || old.brand != new.brand
+        || old.line_attributes() != new.line_attributes()
+}
+
+/// Asks about items that move out of a store's rules or promotions, or to a category for which it has defaults of its own. Only new
 /// items get those.
 pub(super) fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let moved = change.records.iter().filter_map(|record| match record {
         Record::Item(new) => {
             let old = state.item(&new.id)?;
-            (old.category() != new.category()).then_some((old, new))
+            is_regrouped(&old, new).then_some((old, new))
         }
         _ => None,
     });
@@ -349,13 +356,15 @@ pub(super) fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Ve
         let pairs = moved.iter().map(|(chains, new)| {
             let is_edited = writers.contains(&(store.store, key(chains)));
             let edited = is_edited.then(|| own.item(&chains.id)).flatten();
-            let old = edited.as_ref().unwrap_or(chains);
-            (old.clone(), admin::regrouped(old, new))
+            match edited {
+                Some(old) => (old.clone(), admin::regrouped(&old, new)),
+                None => (chains.clone(), Item::clone(new)),
+            }
         });
         escapes.extend(admin::review_regrouping(
             &pairs.collect_vec(),
             &own.settings,
-            "",
+            &own.promotions(),
         ));
 
         let misses_defaults = |item: &&Item| {
@@ -369,7 +378,10 @@ pub(super) fn review_moves(change: &Change, state: &ScopeState<'_>) -> Result<Ve
                 && !has_defaults(item)
                 && !own.item(&item.id).is_some_and(|it| has_defaults(&it))
         };
-        if let Some(item) = moved.iter().map(|(_, new)| *new).find(misses_defaults) {
+        let recategorized = moved
+            .iter()
+            .filter(|(old, new)| old.category() != new.category());
+        if let Some(item) = recategorized.map(|(_, new)| *new).find(misses_defaults) {
             missed.push((&item.description, &store.name));
         }
         own.check()?;

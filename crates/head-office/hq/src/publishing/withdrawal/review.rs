@@ -9,7 +9,7 @@ use catalog::{Employee, Item, ItemId, Record, RecordKey, RecordSection, Referenc
 use i18n::Note;
 use itertools::Itertools;
 
-use crate::publishing::identities::distinct;
+use crate::publishing::identities::{distinct, is_regrouped};
 use crate::publishing::slots::ScopedWrite;
 use crate::publishing::state::{LOOKUPS_MAX, ScopeState};
 use crate::sql::Tx;
@@ -129,13 +129,10 @@ fn review_items(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> 
     Ok(notes)
 }
 
-/// Asks about the items that return to a department which a store's sales bans or other rules do not cover.
+/// Asks about the items that return to a group which a store's rules or promotions treat differently.
 fn review_moves(edited: &[(&Item, Item)], state: &ScopeState<'_>) -> Result<Vec<Note>> {
-    let moved = edited
-        .iter()
-        .filter(|(old, new)| old.category() != new.category());
-    let moved =
-        Vec::from_iter(moved.map(|(old, new)| (Item::clone(old), admin::regrouped(old, new))));
+    let moved = edited.iter().filter(|(old, new)| is_regrouped(old, new));
+    let moved = Vec::from_iter(moved.map(|(old, new)| (Item::clone(old), new.clone())));
     if moved.is_empty() {
         return Ok(Vec::new());
     }
@@ -143,7 +140,11 @@ fn review_moves(edited: &[(&Item, Item)], state: &ScopeState<'_>) -> Result<Vec<
     let mut notes = Vec::new();
     for store in &state.stores {
         let own = state.of_store(store.store)?;
-        notes.extend(admin::review_regrouping(&moved, &own.settings, ""));
+        notes.extend(admin::review_regrouping(
+            &moved,
+            &own.settings,
+            &own.promotions(),
+        ));
     }
     Ok(notes)
 }
