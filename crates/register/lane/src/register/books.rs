@@ -1,9 +1,9 @@
 //! Caches compiled promotion books by price book version. Each cart keeps using the version it started with.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use catalog::{BookVersion, Reference};
+use catalog::{BookVersion, ItemId, PromotionRecord, RecordId, Reference, Relink};
 use ledger::{StoreView, TableError};
 use model::{LocalTime, Register};
 use promotions::{CompiledBook, PromotionFile};
@@ -70,7 +70,11 @@ impl BookCache {
         if let Some((_, book)) = self.compiled.get(&key) {
             return Ok(book.clone());
         }
-        let source = (store.promotions_at(version)?, store.settings().currency);
+        let text = store.promotions_at(version)?;
+        let source = (
+            text.map(|it| follow_merges(it, store)),
+            store.settings().currency,
+        );
         let same = self.compiled.values().find(|(known, _)| *known == source);
         let book = match same {
             Some((_, book)) => book.clone(),
@@ -84,6 +88,33 @@ impl BookCache {
     }
 }
 
+/// Points a promotion file at the items into which the store's own have been merged. A merge rewrites the store's
+/// promotions, but it cannot rewrite those that head office has published for the store.
+fn follow_merges(text: String, store: &dyn Reference) -> String {
+    // TOML requires quotes around a store's id. Looking for those is much faster than parsing the file.
+    let quoted = text.split(['"', '\'']).map(ItemId::from);
+    let named = BTreeSet::from_iter(quoted.filter(ItemId::is_from_a_store));
+    if named.iter().all(|id| store.current_id(id) == *id) {
+        return text;
+    }
+
+    let relink = Relink {
+        item: &|id| store.current_id(id),
+        product: &Clone::clone,
+        department: &Clone::clone,
+        customer: &Clone::clone,
+    };
+    let mut relinked = PromotionRecord::new("", &text);
+    relink.promotion(&mut relinked);
+
+    // A price list may have named both of two items that are now one.
+    if PromotionFile::parse(&relinked.text).is_ok() {
+        relinked.text
+    } else {
+        text
+    }
+}
+
 fn compile(text: Option<&str>, store: &StoreView<'_>) -> CompiledBook {
     // Even without promotions, a book needs the currency to apply manual discounts.
     let compile = |file: PromotionFile| CompiledBook::compile(&file, store.settings().currency);
@@ -94,4 +125,65 @@ fn compile(text: Option<&str>, store: &StoreView<'_>) -> CompiledBook {
     }
     // An empty file has nothing that could fail to compile.
     compile(PromotionFile::default()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::{
+        Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, Settings, TaxCategory,
+        TaxId,
+    };
+
+    use super::*;
+
+    const MERGED: &str = "7~bcdfghjkl";
+
+    /// A store that has merged one of its items into the chain's item 80.
+    struct Store;
+
+    impl Reference for Store {
+        fn item(&self, id: &ItemId) -> Option<Item> {
+            let mut item = Item::blank(id.clone(), money::Currency::USD);
+            if id.0 == MERGED {
+                item.archived = true;
+                item.selling.replaced_by = Some("80".into());
+            }
+            Some(item)
+        }
+
+        fn item_by_code(&self, _: &ItemCode) -> Option<Item> {
+            None
+        }
+
+        fn department(&self, _: &DepartmentId) -> Option<Department> {
+            None
+        }
+
+        fn tax(&self, _: &TaxId) -> Option<TaxCategory> {
+            None
+        }
+
+        fn employee(&self, _: &EmployeeId) -> Option<Employee> {
+            None
+        }
+
+        fn settings(&self) -> Arc<Settings> {
+            Arc::default()
+        }
+    }
+
+    #[test]
+    fn a_promotion_follows_its_item_into_a_merge_unless_that_breaks_it() {
+        let file =
+            |terms: &str| format!("schema = 1\n[[promotion]]\nid = 'p'\nname = \"Ann's\"\n{terms}");
+        let selecting = |id| {
+            file(&format!(
+                "items = [\"{id}\", '8~bcdfghjkl']\npercent_off = 10"
+            ))
+        };
+        assert_eq!(follow_merges(selecting(MERGED), &Store), selecting("80"));
+
+        let both = file(&format!("prices = {{ '{MERGED}' = '1.00', 80 = '2.00' }}"));
+        assert_eq!(follow_merges(both.clone(), &Store), both);
+    }
 }
