@@ -46,9 +46,14 @@ pub(crate) fn review(
             let key = write.key();
             let (old, new) = (replaced.get(&key)?, written.get(&key)?);
 
-            let mut changed = old.changed_fields(new).into_iter();
-            let is_undone =
-                changed.any(|field| write.field_value(&field) == Some(old.field_value(&field)));
+            // A price is expected to change again, unless it merely returns.
+            let undoes = |field: &str| match write.field_value(field) {
+                Some(later) if field == Record::PRICE => later == old.field_value(field),
+                Some(later) => later != new.field_value(field),
+                None => false,
+            };
+
+            let is_undone = old.changed_fields(new).iter().any(|field| undoes(field));
             is_undone.then_some((key, old, *starts_ms))
         });
 

@@ -1114,7 +1114,22 @@ impl AdminState for ScopeState<'_> {
             starts_ms: it.write.in_zone(&self.settings.time_zone).ms,
             write: it.record,
         });
-        writes.filter(|it| it.starts_ms > self.now_ms).collect()
+        let mut writes = Vec::from_iter(writes.filter(|it| it.starts_ms > self.now_ms));
+
+        // A store's scheduled change wins over whatever is published before its start.
+        let sql = "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 AND schedule <> 0 AND ms > $3";
+        let each = keys
+            .iter()
+            .map(|(section, id)| params![section, indexable(id), self.now_ms]);
+        let own = self.or_default(self.tx.fetch_each::<(StoreId, Cbor<OwnWrite>)>(sql, each));
+
+        for (store, Cbor(OwnWrite { starts_ms, change })) in own {
+            if self.stores.iter().any(|it| it.store == store) {
+                let stated = change.scheduled_write(starts_ms);
+                writes.extend(stated.map(|write| admin::ScheduledWrite { starts_ms, write }));
+            }
+        }
+        writes
     }
 
     fn store_count(&self) -> usize {

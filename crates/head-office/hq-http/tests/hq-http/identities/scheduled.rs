@@ -37,6 +37,11 @@ async fn a_change_that_a_waiting_file_will_undo_is_questioned() {
             false,
         ),
         (
+            "item_id,price,age_min",
+            ["80,2.00,16", "80,2.00,18", "80,2.00,21"],
+            true,
+        ),
+        (
             "tax_id,name,rate",
             ["t9,Liquor,10", "t9,Liquor,10", "t9,Liquor,12"],
             true,
@@ -84,4 +89,31 @@ async fn an_adoption_says_that_it_leaves_a_scheduled_change_behind() {
         })
         .await;
     }
+}
+
+#[tokio::test]
+async fn a_change_that_a_stores_waiting_file_will_undo_is_questioned() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.publish("item_id,description,price,age_min\n80,Thing 8,2.00,18".to_owned())
+            .await;
+        run.sync_all().await;
+
+        let values = vec![catalog::ItemValue::AgeMin(Some(18))];
+        let waiting = Edit {
+            writes: vec![RecordWrite::Item("80".into(), values)],
+            starts_ms: Some(run.now_ms + 30 * 86_400_000),
+            ..Edit::new("owner", Vec::new())
+        };
+        run.shops[1].edit(waiting, run.now_ms);
+        run.sync_all().await;
+
+        run.publish("item_id,age_min\n80,21".to_owned()).await;
+        assert!(
+            run.questions.contains("lasts only until"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
 }
