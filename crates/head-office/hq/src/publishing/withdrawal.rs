@@ -370,7 +370,7 @@ impl HeadOffice {
 
             // An error rolls the transaction back.
             if let Some(review) = review {
-                review.finish(tx, now_ms)?;
+                review.finish(tx)?;
             }
 
             let repeated_by = repeating_publications(tx, &void)?;

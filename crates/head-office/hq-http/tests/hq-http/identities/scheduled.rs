@@ -117,3 +117,32 @@ async fn a_change_that_a_stores_waiting_file_will_undo_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn withdrawing_a_waiting_change_asks_like_withdrawing_a_started_one() {
+    let files = [
+        ("item_id,price\n80,2.10", false),
+        ("item_id,age_min\n80,21", true),
+    ];
+
+    for case @ ((file, is_asked), starts) in iproduct!(files, [None, Some(FAR_AHEAD)]) {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            let created = run
+                .publish("item_id,description,price\n80,Thing 8,2.00".to_owned())
+                .await;
+            run.schedule(PublishScope::Chain, file, starts).await;
+
+            let actor = admin::Actor::unrestricted("Ada");
+            let result = run
+                .hq
+                .withdraw(created.unwrap() + 1, &actor, false, run.now_ms)
+                .await;
+            match result {
+                Err(hq::HqError::Question(_)) => assert!(is_asked, "{case:?}"),
+                other => assert!(other.is_ok() && !is_asked, "{case:?}"),
+            }
+        })
+        .await;
+    }
+}

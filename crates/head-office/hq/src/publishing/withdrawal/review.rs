@@ -2,7 +2,7 @@
 //!
 //! This adds what only a chain has to [`admin::review_reversal`].
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Question};
 use catalog::{Employee, Item, ItemId, Record, RecordKey, RecordSection, Reference};
@@ -10,13 +10,13 @@ use i18n::Note;
 use itertools::Itertools;
 
 use crate::publishing::identities::{distinct, is_regrouped};
-use crate::publishing::slots::ScopedWrite;
+use crate::publishing::slots::{ScopedWrite, start_range};
 use crate::publishing::state::{LOOKUPS_MAX, ScopeState};
 use crate::sql::Tx;
 use crate::{HqError, PublishScope, Result};
 
-/// The records that a withdrawal is about to change, as each scope has them.
-pub(super) struct Review(Vec<(PublishScope, Vec<Record>)>);
+/// The records that a withdrawal is about to change, as each scope has them at some time.
+pub(super) struct Review(Vec<(PublishScope, u64, Vec<Record>)>);
 
 impl Review {
     /// Reads the records that `void` has written to. Call this before those writes end.
@@ -26,12 +26,25 @@ impl Review {
         void: &[ScopedWrite],
         now_ms: u64,
     ) -> Result<Review> {
-        let keys = BTreeSet::from_iter(void.iter().map(|it| &it.key));
+        // A write that has yet to start makes a difference only once it has.
+        let mut by_start = BTreeMap::<_, BTreeSet<_>>::new();
+        for write in void {
+            let latest_start_ms = start_range(&write.write).1;
+            let later_ms = write
+                .write
+                .starts
+                .is_some()
+                .then_some(latest_start_ms.max(now_ms));
+
+            for at_ms in [now_ms].into_iter().chain(later_ms) {
+                by_start.entry(at_ms).or_default().insert(&write.key);
+            }
+        }
 
         let mut before = Vec::new();
-        for scope in scopes {
-            let state = ScopeState::load(tx, scope, now_ms)?;
-            before.push((scope.clone(), records_in(&state, &keys)?));
+        for (scope, (&at_ms, keys)) in scopes.iter().cartesian_product(&by_start) {
+            let state = ScopeState::load(tx, scope, at_ms)?;
+            before.push((scope.clone(), at_ms, records_in(&state, keys)?));
 
             // A store's own item or employee exists only in that store, and each has its own rates.
             let is_tax = |key: &RecordKey| key.0 == RecordSection::Taxes;
@@ -44,7 +57,7 @@ impl Review {
 
                 if !own.is_empty() {
                     let records = records_in(&state.of_store(home)?, &own)?;
-                    before.push((PublishScope::Store(home), records));
+                    before.push((PublishScope::Store(home), at_ms, records));
                 }
             }
         }
@@ -52,10 +65,10 @@ impl Review {
     }
 
     /// Fails with any questions about what has become of the records.
-    pub fn finish(self, tx: &Tx<'_>, now_ms: u64) -> Result<()> {
+    pub fn finish(self, tx: &Tx<'_>) -> Result<()> {
         let mut notes = Vec::new();
-        for (scope, before) in self.0 {
-            let state = ScopeState::load(tx, &scope, now_ms)?;
+        for (scope, at_ms, before) in self.0 {
+            let state = ScopeState::load(tx, &scope, at_ms)?;
             if before.len() > LOOKUPS_MAX {
                 state.load_catalog();
             }
