@@ -158,6 +158,7 @@ fn try_decide(
         questions.extend(review::review_renamed_staff(&change, is_file, state));
         if is_file {
             questions.extend(review::review_ended_terms(&change, state));
+            questions.extend(review::review_ended_bans(&change, state));
             questions.extend(review::review_returning_staff(&change, state));
             questions.extend(review::review_reset_pins(&change, state));
             questions.extend(review::review_lost_codes(&change, state));

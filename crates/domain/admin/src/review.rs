@@ -940,6 +940,18 @@ pub(crate) fn review_ended_terms(change: &Change, state: &dyn AdminState) -> Opt
     Some(Question(question.note()))
 }
 
+/// Asks about a settings file that leaves out a sales ban, which may be a store's own or a wider scope's.
+pub(crate) fn review_ended_bans(change: &Change, state: &dyn AdminState) -> Option<Question> {
+    let new = change.records.iter().find_map(|record| match record {
+        Record::Settings(new) => Some(&new.not_sold),
+        _ => None,
+    })?;
+
+    let old = &state.settings().not_sold;
+    let count = old.iter().filter(|ban| !new.contains(ban)).count();
+    (count > 0).then(|| Question(admin::EndsBans { count }.note()))
+}
+
 /// Asks about a file that takes a code off an item, as a row does that means other goods with the same number.
 pub(crate) fn review_lost_codes(change: &Change, state: &dyn AdminState) -> Option<Question> {
     let edited = edited_items(change, state);

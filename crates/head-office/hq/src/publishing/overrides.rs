@@ -180,10 +180,19 @@ fn review_staff(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Option
     Ok((!restored.is_empty()).then(|| question.note()))
 }
 
-pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<Vec<Question>> {
-    let staff = review_staff(writes, state)?;
-    if state.stores.len() < 2 {
-        return Ok(Vec::from_iter(staff.map(Question)));
+pub(super) fn review(
+    writes: &[ScopedWrite],
+    is_form: bool,
+    state: &ScopeState<'_>,
+) -> Result<Vec<Question>> {
+    // The form for one store has shown that store's values.
+    let has_one_store = state.stores.len() < 2;
+    let mut rules = Vec::from_iter(review_staff(writes, state)?);
+    if !(has_one_store && is_form) {
+        rules.extend(review_lists(writes, state)?);
+    }
+    if has_one_store {
+        return Ok(rules.into_iter().map(Question).collect());
     }
 
     let mut changed = BTreeMap::new();
@@ -285,10 +294,9 @@ pub(super) fn review(writes: &[ScopedWrite], state: &ScopeState<'_>) -> Result<V
         notes.push(i18n::admin::MoreQuestions { count }.note());
     }
 
-    notes.extend(review_lists(writes, state)?);
     Ok(notes
         .into_iter()
-        .chain(staff)
+        .chain(rules)
         .chain(rest)
         .map(Question)
         .collect())

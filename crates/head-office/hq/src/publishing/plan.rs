@@ -507,8 +507,11 @@ impl PublishPlan {
 
         let first = self.writes.len();
         let outcomes = self.add_writes(request, writes, &standing, &state)?;
-        self.questions
-            .extend(super::overrides::review(&self.writes[first..], &state)?);
+        self.questions.extend(super::overrides::review(
+            &self.writes[first..],
+            request.is_form,
+            &state,
+        )?);
         let unreached = super::unreached::review(&self.writes[first..], &self.writes, &state)?;
         self.questions.extend(unreached);
         self.standing.append(&mut standing);

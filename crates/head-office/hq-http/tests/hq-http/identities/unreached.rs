@@ -105,3 +105,40 @@ async fn a_record_that_a_narrower_scope_had_first_is_questioned_too() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_file_that_leaves_out_a_ban_is_questioned_in_every_scope() {
+    let ban = |day: &str| format!("[[not_sold]]\ngoods = {{ items = ['80'] }}\ndays = ['{day}']\n");
+    let file =
+        |text: String| PublishRequest::of_files("Ada", vec![catalog::FilePart::Settings(text)]);
+
+    for case @ (is_own, is_for_one) in iproduct!([false, true], [false, true]) {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            run.publish("item_id,description,price\n80,Thing 8,2.00".to_owned())
+                .await;
+            run.sync_all().await;
+
+            if is_own {
+                let settings = run.shops[1].view().settings();
+                let (write, _) = catalog::merge_settings(&settings, &ban("sun")).unwrap();
+                run.shops[1].write(vec![write], run.now_ms);
+            } else {
+                run.submit(file(ban("sun"))).await.unwrap();
+            }
+            run.sync_all().await;
+
+            let mut request = file(ban("mon"));
+            if is_for_one {
+                request.scopes = vec![PublishScope::Store(run.shops[1].id())];
+            }
+            run.submit(request).await.unwrap();
+            assert!(
+                run.questions.contains("replaces the whole list"),
+                "{case:?}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}
