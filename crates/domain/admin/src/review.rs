@@ -796,7 +796,7 @@ pub fn merge_effects<'a>(
     });
 
     let mut floored = pairs.iter().filter_map(|(own, chains)| {
-        let is_kept = chains.selling.floor.is_none() && chains.price.minor() < own.price.minor();
+        let is_kept = chains.selling.floor.is_none();
         Some((&own.description, own.selling.floor.filter(|_| is_kept)?))
     });
     let floored = floored.next().map(|(name, floor)| {

@@ -3972,8 +3972,8 @@ async fn a_merge_is_reviewed_with_the_values_that_were_published_to_only_its_sto
 }
 
 #[tokio::test]
-async fn a_merge_that_lowers_a_price_names_the_minimum_price_that_stays() {
-    for (price, is_asked) in [("2.90", true), ("3.10", false)] {
+async fn a_merge_names_the_minimum_price_that_stays() {
+    for price in ["2.90", "3.10"] {
         with_chain(1, async |run| {
             let [barcode, _] = BARCODES;
             let own = format!("{HEADER},floor\n8,Thing 0,3.00,{barcode},2.80");
@@ -3987,12 +3987,7 @@ async fn a_merge_that_lowers_a_price_names_the_minimum_price_that_stays() {
 
             let floor = run.shops[1].scan(barcode).unwrap().selling.floor;
             assert_eq!(floor.map(money::Money::minor), Some(280));
-            assert_eq!(
-                run.questions.contains("below 2.80"),
-                is_asked,
-                "{}",
-                run.questions
-            );
+            assert!(run.questions.contains("below 2.80"), "{}", run.questions);
         })
         .await;
     }
