@@ -1214,6 +1214,7 @@ admin-uneven-defaults = New items that take their tax or minimum age from the st
 admin-without-defaults = These stores lack them now: { $stores }.
 admin-replaces-own-rules = This replaces the whole list of the setting “{ $setting }”. Stores that lose rules of their own there, such as a sales ban or a kind of scale label: { $count } ({ $stores }). To keep those rules, choose each store and add to its own list.
 admin-ends-bans = This replaces the whole list of sales bans. Bans that apply now and will end: { $count }. To keep them, add them to the file.
+admin-opens-stock = Items whose stock in { $store } is set to the file’s quantity: { $count }. That replaces any stock which the store has not reported yet, and cannot be withdrawn.
 admin-moves-region = The store gets the values of its new region in place of the old one’s. Changes: { $count }. For example: { $changes }.
 admin-fixes-prices = Prices that do not change now, but become those of this store or region: { $count }, such as that of { $name }. Later prices for the whole chain will not replace them. To avoid that, leave those rows out.
 admin-new-store-lacks-terms = Items that other stores sell on terms of their own ({ $terms }): { $count }, such as { $names }. Head office has not published those terms, so a store that does not have them itself will charge its standard tax, and will not check the age, charge the deposit or accept EBT. Set them for all stores or in the new store before it opens.

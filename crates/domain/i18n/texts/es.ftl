@@ -1183,6 +1183,7 @@ admin-uneven-defaults = Artículos nuevos que toman el impuesto o la edad mínim
 admin-without-defaults = Ahora faltan en estas tiendas: { $stores }.
 admin-replaces-own-rules = Esto sustituye toda la lista del ajuste «{ $setting }». Tiendas que pierden reglas propias, como una prohibición de venta o un tipo de etiqueta de balanza: { $count } ({ $stores }). Para conservarlas, elija cada tienda y complete su propia lista.
 admin-ends-bans = Esto sustituye toda la lista de prohibiciones de venta. Prohibiciones vigentes que terminarán: { $count }. Para conservarlas, añádalas al archivo.
+admin-opens-stock = Artículos cuyas existencias en { $store } pasan a ser la cantidad del archivo: { $count }. Eso sustituye las que la tienda aún no haya comunicado, y no se puede retirar.
 admin-moves-region = La tienda recibe los valores de su nueva región en lugar de los anteriores. Cambios: { $count }. Por ejemplo: { $changes }.
 admin-fixes-prices = Precios que no cambian ahora, pero quedan fijados para esta tienda o región: { $count }, como el de { $name }. Los precios posteriores de toda la cadena no los sustituirán. Para evitarlo, omita esas filas.
 admin-new-store-lacks-terms = Artículos que otras tiendas venden con condiciones propias ({ $terms }): { $count }, como { $names }. La central no ha publicado esas condiciones, así que una tienda que no las tenga cobrará su impuesto general, y no comprobará la edad, ni cobrará el depósito, ni aceptará EBT. Defínalas para todas las tiendas o en la nueva antes de que abra.

@@ -7,6 +7,7 @@
 mod dependents;
 mod examples;
 mod kept_values;
+mod quantities;
 mod recalls;
 mod scheduled;
 mod sent_taxes;

@@ -631,9 +631,8 @@ async fn put_sends_a_changed_row_in_full_except_for_an_unchanged_stock_count() {
     let office = open().await;
     for tax in ["typo", "vat"] {
         let csv = format!("item_id,description,price,tax,stock\njam,Jam,2,{tax},5");
-        put(&office, "/v1/items?confirm=true", tax, &csv)
-            .await
-            .unwrap();
+        let path = format!("/v1/items?confirm=true&scope=store:{ONE}");
+        put(&office, &path, tax, &csv).await.unwrap();
     }
     let all = [
         "1: jam 2.00,Jam,typo | jam counted Some(5000)",

@@ -249,14 +249,7 @@ impl Arrival {
 }
 
 /// Returns the costs and the empty stock that a store needs to book the return of goods that it has never had.
-fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> Result<Vec<Record>> {
-    let is_tracked = |store: StoreId, item: &ItemId| {
-        tx.exists(
-            "SELECT item FROM stock_level WHERE store = $1 AND item = $2",
-            params![store, super::indexable(&item.0)],
-        )
-    };
-
+fn missing_stock(arrival: &Arrival, receiver: &ScopeState<'_>) -> Result<Vec<Record>> {
     let mut records = Vec::new();
     for (item, cost) in &arrival.sold {
         let earlier = receiver
@@ -265,11 +258,11 @@ fn missing_stock(tx: &Tx<'_>, arrival: &Arrival, receiver: &ScopeState<'_>) -> R
         let was_sent = earlier
             .iter()
             .any(|it| matches!(it.record, RecordWrite::Implied(_)));
-        if was_sent || is_tracked(arrival.to, item)? {
+        if was_sent || receiver.tracks_stock(arrival.to, item)? {
             continue;
         }
 
-        let milli = is_tracked(arrival.from, item)?.then_some(0);
+        let milli = receiver.tracks_stock(arrival.from, item)?.then_some(0);
         let cost = cost.filter(|it| {
             it.currency == receiver.settings.currency && receiver.cost(item).is_none()
         });
@@ -440,7 +433,7 @@ fn missing_records(
         records.push(Record::Item(item));
     }
     records.retain(|record| receiver.find(record.key().0, &record.key().1).is_none());
-    records.extend(missing_stock(tx, arrival, &receiver)?);
+    records.extend(missing_stock(arrival, &receiver)?);
     records.append(&mut recalls);
 
     sender.check()?;

@@ -33,6 +33,8 @@ pub(super) struct FileWrites {
     /// The doubts about the rows.
     pub questions: Vec<admin::Question>,
     recall_doubts: RecallDoubts,
+    /// The number of items that get their first quantity, as far as head office knows.
+    opened_stocks: usize,
     /// For each part, the key of its record or the reason why it was left out.
     pub parts: Vec<std::result::Result<RecordKey, String>>,
 }
@@ -298,7 +300,7 @@ impl FileWrites {
             for (place, part) in same {
                 read.parts[place] = match part {
                     FilePart::Row(row)
-                        if row.kind == ImportKind::Count && state.stores.len() > 1 =>
+                        if row.kind == ImportKind::Count && state.stores.len() != 1 =>
                     {
                         Err(format!(
                             "line {}: a count applies to one store at a time: choose a store",
@@ -338,6 +340,14 @@ impl FileWrites {
 
         store.check()?;
         read.questions.extend(read.recall_doubts.questions());
+
+        if let ([only], count @ 1..) = (&state.stores[..], read.opened_stocks) {
+            let question = i18n::admin::OpensStock {
+                count,
+                store: &only.name,
+            };
+            read.questions.push(admin::Question(question.note()));
+        }
 
         if read.writes.keys().flatten().count() > catalog::START_TIMES_MAX {
             bail!(
@@ -418,7 +428,13 @@ impl FileWrites {
                         )?;
                     }
 
-                    for write in writes {
+                    for mut write in writes {
+                        if row.kind == ImportKind::Items
+                            && !self.limit_opening_stock(&mut write, row, staged.state)?
+                        {
+                            continue;
+                        }
+
                         let key = self.add(starts.clone(), write, staged);
                         match key {
                             (RecordSection::Stock, item) => {
@@ -432,6 +448,43 @@ impl FileWrites {
             }
         }
         Ok(result)
+    }
+
+    /// Removes the quantity from an item's row, unless it is the first that one store gets. Returns whether the write still
+    /// has anything.
+    fn limit_opening_stock(
+        &mut self,
+        write: &mut RecordWrite,
+        row: &RowPatch,
+        state: &ScopeState<'_>,
+    ) -> Result<bool> {
+        let RecordWrite::Whole(record) = write else {
+            return Ok(true);
+        };
+        let Record::Stock {
+            item,
+            milli: milli @ Some(_),
+            cost,
+        } = &mut **record
+        else {
+            return Ok(true);
+        };
+
+        let reason = match &state.stores[..] {
+            [only] if state.tracks_stock(only.store, item)? => {
+                "the item has stock already: publish a count to change it"
+            }
+            [_] => {
+                self.opened_stocks += 1;
+                return Ok(true);
+            }
+            _ => "a quantity applies to one store at a time: choose a store",
+        };
+
+        self.omissions
+            .push(format!("line {}, stock: {reason}", row.row));
+        *milli = None;
+        Ok(cost.is_some())
     }
 
     /// Adds a promotion file, which replaces the promotions of its own scope only. Returns a key without an id.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::{AdminCommand, AdminRequest, Decision, Permit, Question};
+use admin::{AdminCommand, AdminRequest, AdminState, Decision, Permit, Question};
 use catalog::{
     Item, ItemValue, Layer, LayerWrite, Recall, Record, RecordField, RecordKey, RecordSection,
     RecordWrite, Reference, SlotAction, TaxId,
@@ -395,6 +395,44 @@ fn complete_form(change: &mut admin::Change, state: &ScopeState<'_>) -> Result<(
     Ok(())
 }
 
+/// Sends a stock quantity to the scope's only store, so that it never reaches one that enters the scope later. A cost in
+/// the same write stays in the scope. Any other write is returned as it is.
+fn address_quantity(write: ScopedWrite, state: &ScopeState<'_>) -> Result<Vec<ScopedWrite>> {
+    let Some(Record::Stock {
+        item,
+        milli: milli @ Some(_),
+        cost,
+    }) = write.record.as_whole()
+    else {
+        return Ok(vec![write]);
+    };
+    if state.is_one_store() {
+        return Ok(vec![write]);
+    }
+    let [only] = &state.stores[..] else {
+        bail!(
+            BadPublication,
+            "a stock count applies to one store at a time: choose a store"
+        );
+    };
+
+    let stock = |milli, cost| ScopedWrite {
+        record: Record::Stock {
+            item: item.clone(),
+            milli,
+            cost,
+        }
+        .into(),
+        ..write.clone()
+    };
+    let mut count = stock(*milli, None);
+    count.scope = PublishScope::Store(only.store);
+    count.write.layer = Layer::Store;
+
+    let cost = cost.map(|cost| stock(None, Some(cost)));
+    Ok(cost.into_iter().chain([count]).collect())
+}
+
 /// Sorts writes by record and start time. Two writes share both if a `valid_from` has passed, and then become one.
 fn without_overridden(mut writes: Vec<ScopedWrite>) -> Vec<ScopedWrite> {
     writes.sort_by_key(|it| is_after_lifts(&it.record));
@@ -483,12 +521,13 @@ impl PublishPlan {
                 if files.dropped.contains(&key) {
                     write.action = SlotAction::Clear;
                 }
-                writes.push(ScopedWrite {
+                let scoped = ScopedWrite {
                     scope: scope.clone(),
                     key,
                     write,
                     record,
-                });
+                };
+                writes.extend(address_quantity(scoped, &state)?);
             }
         }
         for key in created {
@@ -732,22 +771,6 @@ impl PublishPlan {
         {
             self.preview.unchanged += u64::from(new.key.0 != RecordSection::Stock);
             return Ok(RowOutcome::Unchanged);
-        }
-
-        if request.is_form
-            && matches!(
-                new.record.as_whole(),
-                Some(Record::Stock { milli: Some(_), .. })
-            )
-        {
-            let [only] = &state.stores[..] else {
-                bail!(
-                    BadPublication,
-                    "a stock count applies to one store at a time: choose a store"
-                );
-            };
-            new.scope = PublishScope::Store(only.store);
-            new.write.layer = Layer::Store;
         }
 
         let Some(after) = new.record.apply(before.as_ref()) else {

@@ -357,6 +357,12 @@ impl<'a> ScopeState<'a> {
         Ok(in_scope.map(|(_, name)| name).collect())
     }
 
+    /// Returns whether a store has reported any stock of an item.
+    pub fn tracks_stock(&self, store: StoreId, item: &ItemId) -> Result<bool> {
+        let sql = "SELECT item FROM stock_level WHERE store = $1 AND item = $2";
+        self.tx.exists(sql, params![store, indexable(&item.0)])
+    }
+
     /// See [`crate::store_records::copies_of`].
     pub fn copies_of(&self, item: &ItemId) -> Result<Vec<ItemId>> {
         crate::store_records::copies_of(self.tx, item)

@@ -1,0 +1,100 @@
+//! Publishes a quantity in each kind of file and to each kind of scope, and then lets other stores enter that scope.
+
+use catalog::{FilePart, ImportKind};
+use itertools::iproduct;
+
+use super::*;
+
+fn stock(shop: &Shop) -> Option<i64> {
+    shop.view().stock_level(&"80".into()).unwrap()?.milli
+}
+
+fn file(kind: ImportKind, csv: &str) -> Vec<FilePart> {
+    let mut parts = rows(csv);
+    for part in &mut parts {
+        if let FilePart::Row(row) = part {
+            row.kind = kind;
+        }
+    }
+    parts
+}
+
+#[tokio::test]
+async fn a_quantity_reaches_at_most_the_one_store_that_it_was_published_to() {
+    let kinds = [ImportKind::Items, ImportKind::Count];
+    let scopes = ["chain", "region", "store"];
+
+    for case @ (kind, scope, has_stock) in iproduct!(kinds, scopes, [false, true]) {
+        with_chain(1, async |run| {
+            let actor = admin::Actor::unrestricted("Ada");
+            let [first, second] = [0, 1].map(|it| run.shops[it].id());
+            run.start_with("9,Thing 9,1.00,").await;
+            run.publish("item_id,description,price\n80,Thing 8,2.00".to_owned())
+                .await;
+            run.hq
+                .set_region(first, "West", &actor, run.now_ms)
+                .await
+                .unwrap();
+            run.sync_all().await;
+
+            if has_stock {
+                let item = ItemId::from("80");
+                let count = Record::Stock {
+                    item: item.clone(),
+                    milli: Some(40_000),
+                    cost: None,
+                };
+                run.shops[0].edit(Edit::new("owner", vec![count]), run.now_ms);
+
+                let level = wire::HqStockLevel {
+                    item,
+                    unit: money::Unit::Each,
+                    stock: model::StockValue {
+                        milli: 40_000,
+                        ..Default::default()
+                    },
+                    daily_milli: 0,
+                };
+                let report = HqStockRequest::Report(HqStockReport {
+                    levels: vec![level],
+                    ..HqStockReport::default()
+                });
+                run.hq
+                    .handle_stock(first, report, run.now_ms)
+                    .await
+                    .unwrap();
+                run.sync_all().await;
+            }
+
+            let csv = "item_id,description,price,stock\n80,Thing 8,2.00,12";
+            let mut request = PublishRequest::of_files("Ada", file(kind, csv));
+            request.scopes = vec![match scope {
+                "chain" => PublishScope::Chain,
+                "region" => PublishScope::Region("West".to_owned()),
+                _ => PublishScope::Store(first),
+            }];
+            let preview = run.hq.publish(request, run.now_ms).await.unwrap().preview;
+            run.sync_all().await;
+
+            run.hq
+                .set_region(second, "West", &actor, run.now_ms)
+                .await
+                .unwrap();
+            run.sync_all().await;
+
+            let applies = scope != "chain" && (kind == ImportKind::Count || !has_stock);
+            let expected = if applies {
+                Some(12_000)
+            } else {
+                has_stock.then_some(40_000)
+            };
+            assert_eq!(
+                run.shops.each_ref().map(stock),
+                [expected, None, None],
+                "{case:?}"
+            );
+            assert_eq!(preview.skipped.count == 0, applies, "{case:?}");
+        })
+        .await;
+    }
+}
