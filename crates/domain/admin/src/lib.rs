@@ -34,7 +34,7 @@ pub use items::{
     FAVORITES, TILES_MAX, blank_item, check_item, is_generated_number, look_up, parse_scan,
 };
 pub use products::ProductFields;
-pub use review::dependents::{concerns_dependents, review_dependents};
+pub use review::dependents::{concerns_dependents, review_dependents, with_terms_of_parts};
 pub use review::neighbors::review_neighbors;
 pub use review::regrouping::{regrouped, review_regrouping};
 pub use review::reversal::review_reversal;

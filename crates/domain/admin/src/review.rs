@@ -615,7 +615,8 @@ pub fn has_surcharge(item: &Item) -> bool {
     item.deposit.is_some() || !item.selling.linked.is_empty()
 }
 
-/// Points out the merges in which only the store's item has a minimum age or a surcharge, with a note for each such term.
+/// Points out the goods for which only the store's item has a minimum age or a surcharge, with a note for each such term.
+/// Each pair has the store's item first. They need not be merged.
 pub fn terms_only_in_store(
     pairs: &[(Item, Item)],
     item_of: &dyn Fn(&ItemId) -> Option<Item>,

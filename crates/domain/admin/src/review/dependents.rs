@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{Item, ItemId, Record, Reference};
 use i18n::{Note, admin};
 use itertools::Itertools;
+use money::Money;
 
 /// A likely mistake in how an item is sold together with others.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,6 +67,38 @@ fn charged_parts(kit: &Item, find: Lookup<'_>) -> Vec<Item> {
         }
     }
     parts
+}
+
+/// Returns an item with the minimum age and the deposit that a register derives from its components, if it is a kit.
+pub fn with_terms_of_parts(item: &Item, find: &dyn Fn(&ItemId) -> Option<Item>) -> Item {
+    /// This also ends the search in a kit that contains itself.
+    const DEPTH_MAX: usize = 4;
+
+    fn derive(mut kit: Item, find: Lookup<'_>, depth: usize) -> Item {
+        let mut deposits = Vec::new();
+        for part in kit.selling.kit.iter().filter(|_| depth < DEPTH_MAX) {
+            let Some(component) = find(&part.item) else {
+                continue;
+            };
+
+            let component = derive(component, find, depth + 1);
+            kit.age_min = kit.age_min.max(component.age_min);
+            deposits.extend(
+                component
+                    .deposit
+                    .map(|it| it.minor().saturating_mul(part.milli / 1000)),
+            );
+        }
+
+        let total = deposits.into_iter().reduce(i64::saturating_add);
+        let currency = kit.price.currency();
+        kit.deposit = kit
+            .deposit
+            .or(total.map(|minor| Money::from_minor(minor, currency)));
+        kit
+    }
+
+    derive(item.clone(), find, 0)
 }
 
 /// Returns an item's flaws, each with the other item that it is about.

@@ -24,7 +24,18 @@ const NAMES_MAX: usize = 10;
 
 /// Returns the terms on which `store` sells one of the chain's items, if a store without any of its own would differ.
 fn own_terms(chains: &Item, published: &ScopeState<'_>, store: &ScopeState<'_>) -> Option<String> {
-    let mut own = store.item(&chains.id).filter(|it| !it.archived)?;
+    // The barcode may sell an item of the store's own, such as a kit.
+    let records: &dyn Reference = store;
+    let barcodes = chains.codes.iter().filter(|it| it.is_universal());
+    let mut holders = barcodes.filter_map(|code| store.item_by_code(code));
+    let sold = holders
+        .find(|it| !it.archived)
+        .or_else(|| store.item(&chains.id));
+
+    let mut own = admin::with_terms_of_parts(&sold.filter(|it| !it.archived)?, &|id| {
+        records.current_item(id)
+    });
+    let chains = &admin::with_terms_of_parts(chains, &|id| published.item(id));
 
     // A store applies its defaults to an item as it arrives, which is not a write of its own.
     let [defaults, published] =

@@ -28,6 +28,8 @@ pub struct JoinReview {
     /// The effects of those merges on anything but prices.
     merge_effects: Vec<Note>,
     namesakes: Vec<Note>,
+    /// The store's items and the chain's that share a barcode, but stay two items.
+    kept_apart: Vec<(Item, Item)>,
     added_items: usize,
     /// An item for each tax whose rate head office has not chosen, or that the store would lack.
     unsettled_taxes: Vec<Note>,
@@ -109,12 +111,13 @@ fn replaced_defaults(own: &Settings, chains: &Settings) -> Vec<(String, String)>
     replaced
 }
 
-/// Returns the items among `records` that others link to.
+/// Returns the items among `records` that others link to or contain.
 fn linked_items(records: &BTreeMap<RecordKey, Record>) -> BTreeMap<ItemId, Item> {
-    let links = records.values().flat_map(|record| match record {
-        Record::Item(item) => item.selling.linked.as_slice(),
-        _ => &[],
+    let items = records.values().filter_map(|record| match record {
+        Record::Item(item) => Some(item),
+        _ => None,
     });
+    let links = items.flat_map(|it| it.selling.companions());
 
     let found =
         links.filter_map(
@@ -214,7 +217,15 @@ impl JoinReview {
         }
 
         let item_of = |id: &ItemId| store.item(id).or_else(|| linked.get(id).cloned());
-        let lacking = admin::terms_only_in_store(&review.duplicates, &item_of);
+        let sold = review
+            .duplicates
+            .iter()
+            .chain(&review.kept_apart)
+            .map(|(own, chains)| {
+                let derive = |item| admin::with_terms_of_parts(item, &item_of);
+                (derive(own), derive(chains))
+            });
+        let lacking = admin::terms_only_in_store(&sold.collect_vec(), &item_of);
         for (own, chains) in &mut review.duplicates {
             let id = chains.id.clone();
             admin::keep_unstated_terms(own, chains, &|field| is_stated(&id, field));
@@ -309,7 +320,18 @@ impl JoinReview {
                 for counterpart in store.counterparts(&chains)? {
                     match counterpart {
                         Counterpart::Duplicate(own) => self.duplicates.push((own, chains.clone())),
-                        namesake => self.namesakes.push(namesake.describe(&chains)),
+                        namesake => {
+                            self.namesakes.push(namesake.describe(&chains));
+
+                            if let Counterpart::Namesake { own, .. } = namesake
+                                && own
+                                    .codes
+                                    .iter()
+                                    .any(|it| it.is_universal() && chains.codes.contains(it))
+                            {
+                                self.kept_apart.push((own, chains.clone()));
+                            }
+                        }
                     }
                 }
                 self.added_items += usize::from(self.duplicates.len() == known);

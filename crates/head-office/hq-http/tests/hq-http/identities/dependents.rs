@@ -74,3 +74,39 @@ async fn a_kit_needs_the_item_that_its_component_was_merged_into() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn the_terms_that_a_stores_kit_has_from_its_components_are_named_like_its_own() {
+    // The model expects its own barcodes to be merged, which a kit and a plain item never are.
+    let barcode = "036000291452";
+    let own = format!(
+        "item_id,description,price,gtin,age_min,deposit,kit\n\
+         1,Thing 3 can,2.00,,21,0.10,\n2,Thing 0 pack,11.00,{barcode},,,1 x 6"
+    );
+    let chains = format!("item_id,description,price,gtin\n80,Thing 0 pack,11.00,{barcode}");
+
+    for place in ["publication", "joining", "new store"] {
+        with_chain(1, async |run| {
+            run.shops[0].import(&own, run.now_ms);
+            if place != "joining" {
+                run.start_with("9,Thing 9,1.00,").await;
+            }
+            run.publish(chains.clone()).await;
+
+            let said = match place {
+                "publication" => run.questions.clone(),
+                "joining" => {
+                    run.now_ms += 1000;
+                    run.review_of_joining().await
+                }
+                _ => {
+                    run.sync_all().await;
+                    let warnings = run.hq.review_new_store("", run.now_ms).await.unwrap();
+                    warnings.iter().map(|it| it.0.to_string()).collect()
+                }
+            };
+            assert!(said.contains("21+, +0.60"), "{place}: {said}");
+        })
+        .await;
+    }
+}

@@ -1,6 +1,6 @@
 //! Asks before a publication merges a store's item into the chain's, and follows such merges.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Change};
 use catalog::{Item, ItemId, Record, RecordId, RecordSection, RecordWrite, Reference, TaxId};
@@ -133,7 +133,17 @@ pub(super) fn review_merges(
         _ => state.item(id),
     };
 
-    let lacking = admin::terms_only_in_store(&merged, &item_of);
+    let (kits, plain): (Vec<_>, Vec<_>) = merged
+        .iter()
+        .cloned()
+        .chain(
+            kept_apart
+                .iter()
+                .map(|(_, own, chains)| (Item::clone(own), Item::clone(chains))),
+        )
+        .partition(|(own, _)| !own.selling.kit.is_empty());
+    let mut lacking = admin::terms_only_in_store(&plain, &item_of);
+    lacking.extend(review_kits(&kits, change, state)?);
 
     for (own, chains) in &mut merged {
         // A write leaves out a blank term, and the standard tax of a known item, unless one was published before.
@@ -216,6 +226,48 @@ pub(super) fn review_merges(
         .chain(distinct(regrouping))
         .chain(admin::merge_effects(&merged, &scheduled, &tax_of, &item_of))
         .collect())
+}
+
+/// Points out the terms that only a store's kit has, through its components. Each pair has that kit first.
+fn review_kits(
+    pairs: &[(Item, Item)],
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<Note>> {
+    if pairs.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let written = change.records.iter().filter_map(|record| match record {
+        Record::Item(item) => Some((&item.id, item)),
+        _ => None,
+    });
+    let written = BTreeMap::from_iter(written);
+    let in_chain = |id: &ItemId| written.get(id).copied().cloned().or_else(|| state.item(id));
+
+    let mut notes = Vec::new();
+    for store in &state.stores {
+        let mut here = pairs
+            .iter()
+            .filter(|(own, _)| store.store.tag().owns(&own.id))
+            .peekable();
+        if here.peek().is_none() {
+            continue;
+        }
+
+        let home = state.of_store(store.store)?;
+        let in_store = |id: &ItemId| (&home as &dyn Reference).current_item(id);
+        let sold = here.map(|(own, chains)| {
+            (
+                admin::with_terms_of_parts(own, &in_store),
+                admin::with_terms_of_parts(chains, &in_chain),
+            )
+        });
+
+        notes.extend(admin::terms_only_in_store(&sold.collect_vec(), &in_store));
+        home.check()?;
+    }
+    Ok(notes)
 }
 
 /// Points out the stores that will not merge their copy of an item, because it was shipped to them without its code.
