@@ -187,7 +187,7 @@ impl<'a> StagedPublication<'a> {
         }
 
         let mut edit = &mut self.immediate;
-        if is_scheduled && !changes.is_empty() {
+        if is_scheduled && !(changes.is_empty() && stock.is_empty()) {
             stage(&mut self.staged, changes.iter().filter(is_creation))?;
             let empty = Edit {
                 source: ChangeSource::Announced { number },

@@ -35,6 +35,7 @@ pub(super) struct FileWrites {
     recall_doubts: RecallDoubts,
     /// The number of items that get their first quantity, as far as head office knows.
     opened_stocks: usize,
+    is_scheduled: bool,
     /// For each part, the key of its record or the reason why it was left out.
     pub parts: Vec<std::result::Result<RecordKey, String>>,
 }
@@ -245,6 +246,7 @@ impl FileWrites {
     ) -> Result<FileWrites> {
         let mut read = FileWrites {
             parts: vec![Err(String::new()); parts.len()],
+            is_scheduled: stamp.starts.is_some(),
             ..FileWrites::default()
         };
 
@@ -471,6 +473,7 @@ impl FileWrites {
         };
 
         let reason = match &state.stores[..] {
+            _ if self.is_scheduled => "a quantity cannot be scheduled",
             [only] if state.tracks_stock(only.store, item)? => {
                 "the item has stock already: publish a count to change it"
             }

@@ -406,6 +406,12 @@ fn address_quantity(write: ScopedWrite, state: &ScopeState<'_>) -> Result<Vec<Sc
     else {
         return Ok(vec![write]);
     };
+    if write.write.starts.is_some() {
+        bail!(
+            BadPublication,
+            "a stock count cannot be scheduled: publish it without a start time"
+        );
+    }
     if state.is_one_store() {
         return Ok(vec![write]);
     }

@@ -98,3 +98,29 @@ async fn a_quantity_reaches_at_most_the_one_store_that_it_was_published_to() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_scheduled_cost_waits_and_a_scheduled_quantity_is_left_out() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.publish("item_id,description,price\n80,Thing 8,2.00".to_owned())
+            .await;
+
+        let csv = "item_id,price,cost,stock\n80,2.10,1.00,12";
+        let mut request = PublishRequest::of_files("Ada", file(ImportKind::Items, csv));
+        request.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        request.change.starts = Some("2040-03-01T06:00".to_owned());
+        let preview = run.hq.publish(request, run.now_ms).await.unwrap().preview;
+        run.sync_all().await;
+
+        assert!(preview.skipped.examples[0].contains("cannot be scheduled"));
+        let store = run.shops[0].view();
+        assert!(store.stock_level(&"80".into()).unwrap().is_none());
+
+        let waiting = store.scheduled_change_sets().unwrap().into_iter();
+        let mut changes =
+            waiting.flat_map(|id| store.scheduled_change_set(&id).unwrap().unwrap().changes);
+        assert!(changes.any(|it| matches!(it.record, Record::Stock { cost: Some(_), .. })));
+    })
+    .await;
+}
