@@ -349,6 +349,9 @@ impl Upload {
         let mut writes = plan.writes.remove(&None).unwrap_or_default();
         let repeated = Vec::from_iter(writes.iter().flat_map(|it| known.repeat_for_copies(it)));
         writes.extend(repeated);
+
+        // For several stores, the known cost is only their mean. An export repeats that, but a price list means it.
+        let repeats_costs = purpose.kind == ImportKind::Prices && !cx.is_one_store();
         writes.retain(|write| match write.as_whole() {
             // A count goes through its worksheet.
             Some(Record::Stock { .. }) if purpose.kind == ImportKind::Count => false,
@@ -356,7 +359,7 @@ impl Upload {
                 item,
                 milli: None,
                 cost,
-            }) => known.stock.of(item).cost != *cost,
+            }) if !repeats_costs => known.stock.of(item).cost != *cost,
             _ => true,
         });
 
