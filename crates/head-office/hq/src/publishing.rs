@@ -224,6 +224,7 @@ impl PublishRequest {
         }
 
         plan.questions.extend(customers.review(tx, &self.actor)?);
+        plan.questions.extend(customers.review_renamed(tx, self)?);
 
         let has_passed = |store: &&ScopeStore| stamp.in_zone(&store.time_zone).ms <= stamp.at_ms;
         if stamp.starts.is_some()

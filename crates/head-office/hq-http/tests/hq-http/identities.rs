@@ -7,6 +7,7 @@
 mod dependents;
 mod examples;
 mod kept_values;
+mod parity;
 mod quantities;
 mod recalls;
 mod scheduled;

@@ -182,6 +182,46 @@ impl PublishedCustomers {
         }))
     }
 
+    /// Asks about rows that give a customer another name, as a list does that uses the number for somebody else.
+    pub fn review_renamed(
+        &self,
+        tx: &Tx<'_>,
+        request: &PublishRequest,
+    ) -> Result<Option<admin::Question>> {
+        // A page has asked already.
+        let in_files = self
+            .0
+            .iter()
+            .filter(|it| it.place.is_some() && it.id.is_valid());
+
+        let mut renamed = Vec::new();
+        let in_stores = self.numbered_in_stores(tx)?;
+        for row in in_files {
+            if let Some(new) = row.fields.get(&CustomerField::Name)
+                && let [id] = &identify(tx, row, &in_stores)?[..]
+                && let Some(stored) = load(tx, id)?
+                && let Some(old) = stored.record.customer()
+                && fold_text(&old.name) != fold_text(new)
+                && !(request.skips_unchanged
+                    && stored.published == crate::store_records::digest(&row.fields))
+            {
+                renamed.push((old.name, new));
+            }
+        }
+
+        Ok(renamed.first().map(|(old, new)| {
+            let count = renamed.len();
+            admin::Question(
+                i18n::admin::RenamedCustomers {
+                    count,
+                    old,
+                    new: *new,
+                }
+                .note(),
+            )
+        }))
+    }
+
     /// Writes the customers unless the request is a dry run, and adds their results to `outcome`.
     pub fn publish(
         &self,

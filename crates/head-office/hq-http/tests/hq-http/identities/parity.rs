@@ -1,0 +1,25 @@
+//! Publishes files about which a store's own import asks.
+
+use super::*;
+
+#[tokio::test]
+async fn head_office_asks_about_a_file_like_a_store() {
+    let cases = [(
+        "customer_id,name\n1001,Ann Lee",
+        "customer_id,name\n1001,Bob Ray",
+        "becomes Bob Ray",
+    )];
+
+    for (first, second, question) in cases {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            run.publish(first.to_owned()).await;
+            run.publish(first.to_owned()).await;
+            assert!(!run.questions.contains(question), "{}", run.questions);
+
+            run.publish(second.to_owned()).await;
+            assert!(run.questions.contains(question), "{}", run.questions);
+        })
+        .await;
+    }
+}
