@@ -93,6 +93,8 @@ pub struct Merger {
     has_unknown_cases: bool,
     /// The old and the new name of each customer whom the file renames.
     renamed: Vec<[String; 2]>,
+    /// The name in each line that is marked as alcohol, and has no minimum age.
+    unchecked_alcohol: BTreeMap<u64, String>,
     /// The quantity of each item in a count so far.
     counted: BTreeMap<crate::ItemId, i64>,
     /// The store's department for each name that the file has used.
@@ -194,7 +196,15 @@ impl Merger {
             .note()
         });
 
+        // A publication's notes are not shown before it reaches the stores.
+        let alcohol = self.unchecked_alcohol.values().next();
+        let alcohol = alcohol.filter(|_| self.has_unknown_taxes).map(|name| {
+            let count = self.unchecked_alcohol.len();
+            i18n::admin::UncheckedAlcohol { count, name }.note()
+        });
+
         [
+            alcohol,
             strangers,
             self.tax_question(),
             untaxed,
@@ -596,6 +606,8 @@ impl Merger {
         }
         if patch.parse_flag("alcohol")? && !patch.has_value("age_min") {
             self.add_note(patch.row, row::Alcohol { column: "age_min" }.note());
+            self.unchecked_alcohol
+                .insert(patch.row, patch.get("description").to_owned());
         }
         Ok(())
     }
