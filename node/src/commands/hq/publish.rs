@@ -85,6 +85,14 @@ pub fn publish(args: &PublishArgs) -> Result<Report> {
     let asks = !args.dry_run && !args.yes && is_interactive();
     upload.is_confirmed = args.yes || asks;
 
+    // Head office gets only the rows, so it cannot ask about the columns.
+    let doubts = Vec::from_iter(files.iter().flat_map(|it| it.warnings.iter().cloned()));
+    anyhow::ensure!(
+        doubts.is_empty() || upload.is_confirmed || args.dry_run,
+        "{} Nothing was published: to go ahead, add --yes",
+        doubts.join(" ")
+    );
+
     let mut send = |dry_run| {
         upload.dry_run = dry_run;
         let body = wire::encode(&upload)
@@ -95,7 +103,9 @@ pub fn publish(args: &PublishArgs) -> Result<Report> {
         })
     };
     if asks {
-        confirm(&send(true)?.preview)?;
+        let mut preview = send(true)?.preview;
+        preview.questions.extend(doubts);
+        confirm(&preview)?;
     }
     Ok(report(args, Some(send(args.dry_run)?), files))
 }

@@ -182,9 +182,18 @@ impl<R: Read> Import<R> {
             parts.clear();
         }
 
+        let questions = self.header_questions().iter();
+        report.warnings = questions
+            .map(|it| it.localize(self.merger.language))
+            .collect();
         report.imported = parts.len() as u64;
         self.complete(&mut report);
         (parts, report)
+    }
+
+    /// Returns the doubts about the columns, which nobody who gets only the rows can have.
+    pub fn header_questions(&self) -> &[i18n::Note] {
+        &self.header.questions
     }
 
     fn complete(&self, report: &mut ImportReport) {

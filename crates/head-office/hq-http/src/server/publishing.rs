@@ -414,7 +414,15 @@ async fn put(
     request.change.starts = query.starts_at;
     request.change.is_confirmed = query.confirm == Some(true);
 
-    let outcome = caller.hq.publish(request, now_ms()).await?;
+    let questions = std::mem::take(&mut rows.questions);
+    if !questions.is_empty() && !request.change.is_confirmed && !request.dry_run {
+        return Err(hq::HqError::Question(questions).into());
+    }
+
+    let mut outcome = caller.hq.publish(request, now_ms()).await?;
+    let asked = questions.iter().map(|it| it.0.to_string());
+    outcome.preview.questions.extend(asked);
+
     Ok(Json(PublishResponse {
         number: outcome.number,
         starts_ms: outcome.starts_ms,

@@ -740,3 +740,15 @@ async fn an_amount_in_the_settings_is_not_published_to_stores_with_different_cur
     let other = [FilePart::Settings("country = 'US'".to_owned())];
     publish_records(&office, "chain", &other).await;
 }
+
+#[tokio::test]
+async fn put_asks_about_a_column_of_costs_that_include_tax() {
+    let office = open().await;
+    let csv = "item_id,description,price,Cost incl. tax\njam,Jam,2,1";
+
+    let refusal = put(&office, "/v1/items", "first", csv).await.unwrap_err();
+    assert!(refusal.to_string().contains("tax"), "{refusal}");
+    put(&office, "/v1/items?confirm=true", "second", csv)
+        .await
+        .unwrap();
+}

@@ -47,6 +47,8 @@ pub struct RowResult {
 #[derive(Debug, Default)]
 pub struct SubmittedRows {
     pub records: Vec<FilePart>,
+    /// The doubts about the columns, which must be confirmed.
+    pub questions: Vec<admin::Question>,
     /// The row of each record.
     rows: Vec<u64>,
     problems: BTreeMap<u64, Vec<String>>,
@@ -129,7 +131,7 @@ impl SubmittedRows {
         Ok(SubmittedRows {
             records: vec![FilePart::Promotions(text.to_owned())],
             rows: vec![1],
-            problems: BTreeMap::new(),
+            ..SubmittedRows::default()
         })
     }
 
@@ -185,6 +187,9 @@ impl SubmittedRows {
                 return Err(too_many_rows());
             }
         }
+
+        let questions = import.header_questions().iter().cloned();
+        self.questions.extend(questions.map(admin::Question));
 
         for (line, note) in import.into_omissions() {
             self.add_problem(row_of(line), note);
