@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{Mention, Question};
-use catalog::{Record, RecordKey, RecordSection};
+use catalog::{RecallIssuer, Record, RecordKey, RecordSection, Reference};
 use itertools::Itertools;
 use ledger::StoreId;
 
+use super::identities::distinct;
 use super::records::is_permanent;
 use super::scopes::{PublishScope, ScopeStore};
-use super::slots::ScopedWrite;
+use super::slots::{ScopedWrite, published_recall};
 use super::state::{LOOKUPS_MAX, ScopeState};
 use crate::sql::{Tx, params};
 use crate::{HeadOffice, Result};
@@ -48,12 +49,47 @@ fn describe(
     Some(change)
 }
 
+/// Asks about the store's recalls that `region` has lifted, which the move lifts too.
+fn review_lifted_recalls(
+    tx: &Tx<'_>,
+    store: StoreId,
+    writes: &[ScopedWrite],
+    region: &PublishScope,
+    now_ms: u64,
+) -> Result<Vec<Question>> {
+    let lifts = writes
+        .iter()
+        .filter(|it| it.scope == *region && it.record.lifts_recall());
+    let state = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
+
+    let mut notes = Vec::new();
+    for key in BTreeSet::from_iter(lifts.map(|it| &it.key)) {
+        let in_region = writes
+            .iter()
+            .filter(|it| it.scope == *region && it.key == *key);
+        let kept = published_recall(in_region);
+
+        let recalled = state.slots(key)?.recall(RecallIssuer::HeadOffice, now_ms);
+        let released = recalled
+            .map(|all| kept.iter().fold(all, |rest, it| rest.without(it)))
+            .filter(|it| !it.is_lifted());
+        let item = state.item(&key.1.as_str().into());
+
+        let name = item.as_ref().map_or(&key.1, |it| &it.description);
+        notes.extend(admin::review_released_lots(name, released.as_slice()));
+    }
+    state.check()?;
+    Ok(distinct(notes).map(Question).collect())
+}
+
 fn review(tx: &Tx<'_>, store: StoreId, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     let here = ScopeStore::load(tx, store)?;
     let [old, new] = [here.region.as_str(), region].map(|it| PublishScope::Region(it.to_owned()));
 
-    let sql = "SELECT body FROM published_write WHERE scope IN ($1, $2) AND replaced_by = 0";
+    let sql = "SELECT body FROM published_write WHERE scope IN ($1, $2) AND replaced_by = 0
+               ORDER BY number, place";
     let mut writes = tx.decode::<ScopedWrite>(sql, params![old, new])?;
+    let lifts = review_lifted_recalls(tx, store, &writes, &new, now_ms)?;
     writes.retain(|it| !is_permanent(it.key.0));
 
     // Each record is compared now, and at the start of each of its scheduled changes.
@@ -94,7 +130,7 @@ fn review(tx: &Tx<'_>, store: StoreId, region: &str, now_ms: u64) -> Result<Vec<
         };
         Question(question.note())
     });
-    Ok(questions.collect())
+    Ok(questions.chain(lifts).collect())
 }
 
 impl HeadOffice {

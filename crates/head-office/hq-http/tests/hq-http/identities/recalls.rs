@@ -245,3 +245,26 @@ async fn a_file_that_lifts_a_recall_and_repeats_a_lot_leaves_only_that_lot() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_move_asks_about_a_recall_that_the_new_region_has_lifted() {
+    with_chain(1, async |run| {
+        run.start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
+            .await;
+        run.recall(Issuer::HeadOffice, "L1").await;
+
+        let lift = format!("item_id,recalled_lots,reason\n{},,", BARCODES[0]);
+        run.publish_locally("region", &lift).await;
+
+        for (region, is_lifted) in [("West", true), ("East", false)] {
+            let questions = run
+                .hq
+                .review_move(run.shops[0].id(), region, run.now_ms)
+                .await
+                .unwrap();
+            let is_asked = questions.iter().any(|it| it.0.to_string().contains("L1"));
+            assert_eq!(is_asked, is_lifted, "{region}");
+        }
+    })
+    .await;
+}
