@@ -243,7 +243,7 @@ fn resolve_numbers(writes: &mut [RecordWrite], is_file: bool, state: &dyn AdminS
 }
 
 /// Returns the items that the current settings and promotions name.
-pub(crate) fn named_items(state: &dyn AdminState) -> BTreeSet<ItemId> {
+fn named_items(state: &dyn AdminState) -> BTreeSet<ItemId> {
     let promotions = PromotionRecord::split(&state.promotions())
         .into_iter()
         .flatten();

@@ -1,11 +1,13 @@
 //! Asks when a promotion, a rule or a kit begins to name an item by a number that two items have.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use catalog::{ItemId, Record, RecordId, Reference};
+use catalog::{ItemId, PromotionRecord, Record, RecordId, Reference};
 use i18n::{Note, admin};
 
-use crate::{AdminState, decide};
+use super::item_filters;
+use crate::AdminState;
 
 pub(super) fn review(records: &[Record], state: &dyn AdminState) -> Vec<Note> {
     // In a store, a number means what it means at the register.
@@ -13,23 +15,32 @@ pub(super) fn review(records: &[Record], state: &dyn AdminState) -> Vec<Note> {
         return Vec::new();
     }
 
+    let promotions =
+        LazyCell::new(|| PromotionRecord::split(&state.promotions()).unwrap_or_default());
+    let settings = state.settings();
+
+    // Each record is compared with its own earlier version, because another one may mean the other item.
     let mut added = BTreeSet::new();
-    let mut in_rules = BTreeSet::new();
     for record in records {
-        if let Record::Item(new) = record {
-            let mut named = BTreeSet::from_iter(new.selling.companions().cloned());
-            if !named.is_empty()
-                && let Some(old) = state.item(&new.id)
-            {
-                named.retain(|id| old.selling.companions().all(|known| known != id));
+        let old = match record {
+            Record::Item(new) if new.selling.companions().next().is_some() => {
+                state.item(&new.id).map(Record::Item)
             }
-            added.append(&mut named);
-        } else {
-            in_rules.append(&mut record.named_items());
-        }
-    }
-    if !in_rules.is_empty() {
-        added.extend(&in_rules - &decide::named_items(state));
+            Record::Promotion(new) => {
+                let old = promotions.iter().find(|it| it.id == new.id);
+                old.cloned().map(Record::Promotion)
+            }
+            Record::Settings(new) => {
+                let rules = item_filters(new)
+                    .filter(|rule| item_filters(&settings).all(|old| old != *rule));
+                added.extend(rules.flat_map(|it| it.items.iter().cloned()));
+                continue;
+            }
+            _ => continue,
+        };
+
+        let known = old.map(|it| it.named_items()).unwrap_or_default();
+        added.extend(&record.named_items() - &known);
     }
 
     added

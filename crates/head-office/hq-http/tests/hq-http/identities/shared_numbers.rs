@@ -84,7 +84,7 @@ async fn a_reference_to_a_shared_number_says_which_item_it_means() {
         rows("item_id,description,price,linked\n50,Thing 5,1.00,3001"),
     ];
 
-    for case @ (is_adopted, file) in iproduct!([false, true], &files) {
+    for case @ (is_adopted, is_promoted, file) in iproduct!([false, true], [false, true], &files) {
         with_chain(1, async |run| {
             let row = |thing: usize| format!("3001,Thing {thing},1.00,{}", BARCODES[thing]);
             let header = "item_id,description,price,gtin";
@@ -96,6 +96,12 @@ async fn a_reference_to_a_shared_number_says_which_item_it_means() {
             } else {
                 run.start_with("9,Thing 9,1.00,").await;
                 run.publish(format!("{header}\n{}", row(0))).await;
+            }
+            if is_promoted {
+                let chains = Promotions(promotion.replace("'p'", "'chain'"));
+                run.submit(PublishRequest::of_files("Ada", vec![chains]))
+                    .await
+                    .unwrap();
             }
             run.sync_all().await;
 
