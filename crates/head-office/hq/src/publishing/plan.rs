@@ -183,8 +183,10 @@ fn trim_repetition(new: &mut ScopedWrite, earlier: &[ScopedWrite], zone: &str) -
     })
 }
 
-/// Removes the terms that an item's write leaves blank, and that the scope has never set. A store may have its own,
+/// Removes the terms that a row of a catalog leaves blank, and that the scope has never set. A store may have its own,
 /// such as a minimum age, which an empty cell must not end. Returns whether the write has nothing else.
+///
+/// A write that has only terms is about those, so it means even a blank one.
 fn drop_blank_terms(
     new: &mut ScopedWrite,
     before: Option<&Record>,
@@ -204,6 +206,11 @@ fn drop_blank_terms(
         "not_returnable",
     ]);
 
+    let is_term = |field: &str| TERMS.contains(&field) || field == "tax";
+    if new.record.fields().iter().all(|it| is_term(it)) {
+        return false;
+    }
+
     let Some(after) = new.record.apply(before) else {
         return false;
     };
@@ -216,7 +223,7 @@ fn drop_blank_terms(
     set.extend(before.into_iter().flat_map(|it| blank.changed_fields(it)));
     let is_blank = |field: &str| {
         // An export names the standard tax for each item that has no other.
-        let is_term = TERMS.contains(&field) || (field == "tax" && before.is_some());
+        let is_term = is_term(field) && (field != "tax" || before.is_some());
         let was_published =
             |it: &&ScopedWrite| it.write.layer <= new.write.layer && it.record.states(field);
         is_term && !set.contains(field) && !earlier.iter().any(was_published)

@@ -145,3 +145,39 @@ async fn a_merge_never_lowers_an_age_that_the_store_has_given_the_chains_item() 
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_file_of_terms_ends_those_that_a_store_has_kept_and_a_catalog_does_not() {
+    let files = [
+        ("item_id,tax,deposit,age_min\n80,standard,0,", true),
+        (
+            "item_id,description,price,tax,deposit,age_min\n80,Thing 0,31.00,standard,,",
+            false,
+        ),
+    ];
+
+    for (file, is_ended) in files {
+        with_chain(0, async |run| {
+            let barcode = BARCODES[0];
+            run.shops[0].import("tax_id,name,rate\nt2,Liquor,13", run.now_ms);
+            let own = format!("item_id,description,price,gtin,tax,age_min,deposit\n1,Thing 0,30.00,{barcode},t2,21,0.15");
+            run.shops[0].import(&own, run.now_ms);
+            run.start_with("9,Thing 9,1.00,").await;
+
+            run.publish(format!("item_id,description,price,gtin\n80,Thing 0,31.00,{barcode}")).await;
+            run.sync_all().await;
+            run.publish(file.to_owned()).await;
+            run.sync_all().await;
+
+            let expected = if is_ended {
+                (None, None, "standard".to_owned())
+            } else {
+                (Some(21), Some(15), "t2".to_owned())
+            };
+            let (age, deposit, tax) = terms(&run.shops[0], barcode).unwrap();
+            assert_eq!((age, deposit.filter(|it| *it > 0), tax), expected, "{file}");
+            assert_eq!(run.questions.contains("21+"), is_ended, "{file}: {}", run.questions);
+        })
+        .await;
+    }
+}
