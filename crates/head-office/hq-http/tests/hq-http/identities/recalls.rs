@@ -268,3 +268,30 @@ async fn a_move_asks_about_a_recall_that_the_new_region_has_lifted() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_recall_names_a_stores_item_that_keeps_the_same_plu_code() {
+    for named in ["80", "4062"] {
+        with_chain(1, async |run| {
+            let header = "item_id,description,price,plu,sold_by";
+            run.shops[1].import(&format!("{header}\n7,Thing 4,0.95,4062,each"), run.now_ms);
+            run.start_with("9,Thing 9,1.00,").await;
+
+            let file = rows(&format!("{header}\n80,Thing 4,1.50,4062,lb"));
+            run.hq
+                .publish(PublishRequest::of_files("Ada", file), run.now_ms)
+                .await
+                .unwrap();
+            run.sync_all().await;
+
+            run.publish(format!("item_id,recalled_lots,reason\n{named},*,mold"))
+                .await;
+            assert!(
+                run.questions.contains("stay on sale: Thing 4 (4062)"),
+                "{named}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
+}

@@ -293,7 +293,7 @@ fn recalls_an_item(
     )
 }
 
-/// Describes the stores' other goods with the number or the PLU code by which a row recalls one of the scope's items.
+/// Describes the stores' other items with the number by which a row recalls one of the scope's items, or with its PLU code.
 fn unrecalled_namesakes(
     named: &str,
     writes: &[RecordWrite],
@@ -316,10 +316,19 @@ fn unrecalled_namesakes(
         is_on_sale && !is_recalled
     };
 
-    let missed = labeled_in_stores(named, state)?
-        .into_iter()
-        .filter(is_missed);
-    Ok(missed
-        .map(|own| format!("{} ({named})", own.description))
-        .collect())
+    // A store may sell the same goods under the item's PLU code, but in another unit.
+    let plus = recalled
+        .codes
+        .iter()
+        .filter(|it| matches!(it, ItemCode::Plu(_)));
+    let labels = plus.map(ItemCode::to_printed).chain([named.to_owned()]);
+
+    let mut missed = Vec::new();
+    for label in labels.unique() {
+        let items = labeled_in_stores(&label, state)?
+            .into_iter()
+            .filter(is_missed);
+        missed.extend(items.map(|own| format!("{} ({label})", own.description)));
+    }
+    Ok(missed)
 }
