@@ -181,3 +181,45 @@ async fn a_file_of_terms_ends_those_that_a_store_has_kept_and_a_catalog_does_not
         .await;
     }
 }
+
+#[tokio::test]
+async fn withdrawing_an_item_names_the_later_terms_that_a_store_loses() {
+    for is_adopted in [false, true] {
+        with_chain(0, async |run| {
+            let barcode = BARCODES[0];
+            let item = run.start_with(&format!("1,Thing 0,5.00,{barcode}")).await;
+
+            let number = if is_adopted {
+                run.adopt(0, item).await;
+                run.creations.pop()
+            } else {
+                run.publish(format!(
+                    "item_id,description,price,gtin\n80,Thing 0,5.00,{barcode}"
+                ))
+                .await
+            };
+            run.sync_all().await;
+
+            let id = run.shops[0].scan(barcode).unwrap().id.exact_code();
+            run.publish(format!("item_id,age_min\n{id},18")).await;
+            run.sync_all().await;
+
+            let actor = admin::Actor::unrestricted("Ada");
+            let asked = run
+                .hq
+                .withdraw(number.unwrap(), &actor, false, run.now_ms)
+                .await;
+            let asked = asked.err().unwrap().to_string();
+
+            run.withdraw(number.unwrap()).await;
+            run.sync_all().await;
+            let is_lost = terms(&run.shops[0], barcode).unwrap().0.is_none();
+            assert_eq!(
+                asked.contains("minimum age"),
+                is_lost,
+                "{is_adopted}: {asked}"
+            );
+        })
+        .await;
+    }
+}

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Question};
-use catalog::{Employee, Item, ItemId, Record, RecordKey, RecordSection, Reference};
+use catalog::{Employee, Item, ItemId, Record, RecordKey, RecordSection, Reference, TaxId};
 use i18n::Note;
 use itertools::Itertools;
 
@@ -51,9 +51,23 @@ impl Review {
             let mut local = keys.clone();
             local.retain(|key| is_tax(key) || state.find(key.0, &key.1).is_none());
 
+            // A store that had an item first goes on selling it, without the terms that the chain has added.
+            let has_terms = |key: &&RecordKey| match state.find(key.0, &key.1) {
+                Some(Record::Item(item)) => {
+                    item.age_min.is_some()
+                        || admin::has_surcharge(&item)
+                        || item.tax.0 != TaxId::STANDARD
+                }
+                _ => false,
+            };
+            let sellers =
+                state.writers_of(&keys.iter().copied().filter(has_terms).collect_vec())?;
+            let sellers = sellers.iter().into_group_map_by(|(store, _)| *store);
+
             for home in state.stores.iter().map(|it| it.store) {
                 let mut own = local.clone();
                 own.retain(|key| is_tax(key) || home.tag().owns(&ItemId(key.1.clone())));
+                own.extend(sellers.get(&home).into_iter().flatten().map(|(_, key)| key));
 
                 if !own.is_empty() {
                     let records = records_in(&state.of_store(home)?, &own)?;
