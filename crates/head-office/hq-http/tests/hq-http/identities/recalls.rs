@@ -295,3 +295,29 @@ async fn a_recall_names_a_stores_item_that_keeps_the_same_plu_code() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_recall_of_one_barcode_follows_goods_that_were_shipped_under_another() {
+    with_chain(1, async |run| {
+        let [recalled, shared] = BARCODES;
+        let own = format!("item_id,description,price,gtin\n8,Thing 0,3.00,{shared}");
+        run.shops[1].import(&own, run.now_ms);
+
+        let item = run
+            .start_with(&format!("7,Thing 0,3.00,{recalled};{shared}"))
+            .await;
+        run.transfer(0, 1, item).await;
+        run.sync_all().await;
+
+        for (lots, is_stopped) in [("*", true), ("", false)] {
+            run.recall(Issuer::HeadOffice, lots).await;
+
+            for shop in &run.shops[..2] {
+                let store: &dyn Reference = &shop.view();
+                let item = shop.scan(shared).unwrap();
+                assert_eq!(store.recalls_of(&item).any(|it| it.all_lots), is_stopped);
+            }
+        }
+    })
+    .await;
+}

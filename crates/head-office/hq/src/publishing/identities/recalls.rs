@@ -42,22 +42,24 @@ fn items_in_stores(ids: impl Iterator<Item = ItemId>, state: &ScopeState<'_>) ->
     Ok(items.collect())
 }
 
-/// Returns the stores' items that have `label` as their number or as a PLU code, including those that are off sale.
+/// Returns the stores' items that have `label` as their number, as a PLU code or as a barcode, including those that are off
+/// sale.
 fn labeled_in_stores(label: &str, state: &ScopeState<'_>) -> Result<Vec<Item>> {
-    let plu = ItemCode::parse_plu(label).ok();
-    let holders = state.holders_in_stores(plu.clone().into_iter())?;
+    let barcode = ItemCode::parse(label).ok().filter(ItemCode::is_universal);
+    let code = ItemCode::parse_plu(label).ok().or(barcode);
+    let holders = state.holders_in_stores(code.clone().into_iter())?;
     let numbered = state.ever_numbered(label)?.into_iter();
 
     // A shipped item may have left its PLU code to one of the receiver's.
     let mut items = items_in_stores(numbered.chain(holders.into_values().flatten()), state)?;
     items.retain(|it| {
-        it.id.number() == label || plu.iter().any(|code| it.label_codes().contains(code))
+        it.id.number() == label || code.iter().any(|code| it.label_codes().contains(code))
     });
     Ok(items)
 }
 
 /// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A
-/// number that the scope lacks stands for each store's item with that number.
+/// number or a barcode that the scope lacks stands for each store's item that has it.
 pub(in crate::publishing) fn other_names(
     item: &ItemId,
     state: &ScopeState<'_>,
@@ -94,7 +96,12 @@ pub(super) fn review_recalled_numbers(
             continue;
         }
 
+        // A barcode means the same goods everywhere, whatever the stores call them.
         let number = item.number();
+        if ItemCode::parse(number).is_ok_and(|it| it.is_universal()) {
+            continue;
+        }
+
         let found = labeled_in_stores(number, state)?;
         let found = Vec::from_iter(found.into_iter().map(Record::Item));
 
