@@ -357,6 +357,21 @@ impl<'a> ScopeState<'a> {
         Ok(in_scope.map(|(_, name)| name).collect())
     }
 
+    /// Returns each store that has merged several of its items into one of these, with that one.
+    pub fn merged_repeatedly<'i>(
+        &self,
+        items: impl Iterator<Item = &'i ItemId>,
+    ) -> Result<BTreeSet<(StoreId, ItemId)>> {
+        let sql = "SELECT store, goods FROM store_record WHERE goods = $1 AND is_merged = 1";
+        let each = items.map(|id| params![indexable(&id.0)]);
+        let merged = self.tx.fetch_each::<(StoreId, String)>(sql, each)?;
+
+        let repeated = merged.into_iter().duplicates();
+        let in_scope =
+            repeated.filter(|(store, _)| self.stores.iter().any(|it| it.store == *store));
+        Ok(in_scope.map(|(store, id)| (store, ItemId(id))).collect())
+    }
+
     /// Returns whether a store has reported any stock of an item.
     pub fn tracks_stock(&self, store: StoreId, item: &ItemId) -> Result<bool> {
         let sql = "SELECT item FROM stock_level WHERE store = $1 AND item = $2";

@@ -223,3 +223,41 @@ async fn withdrawing_an_item_names_the_later_terms_that_a_store_loses() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn withdrawing_a_merge_of_two_items_names_the_price_that_they_will_share() {
+    for prices in [["1.00", "3.00"], ["3.00", "1.00"]] {
+        with_chain(0, async |run| {
+            let header = "item_id,description,price,gtin";
+            for ((number, price), barcode) in [1, 2].into_iter().zip(prices).zip(BARCODES) {
+                run.shops[0].import(
+                    &format!("{header}\n{number},Thing 0,{price},{barcode}"),
+                    run.now_ms,
+                );
+            }
+            run.start_with("9,Thing 9,1.00,").await;
+
+            let both = BARCODES.join(";");
+            let number = run
+                .publish(format!("{header}\n80,Thing 0,2.00,{both}"))
+                .await
+                .unwrap();
+            run.sync_all().await;
+
+            let actor = admin::Actor::unrestricted("Ada");
+            let asked = run.hq.withdraw(number, &actor, false, run.now_ms).await;
+            let asked = asked.err().unwrap().to_string();
+
+            run.withdraw(number).await;
+            run.sync_all().await;
+            for barcode in BARCODES {
+                let price = run.shops[0].scan(barcode).unwrap().price;
+                assert!(
+                    asked.contains(&format!("from 2.00 to {price}")),
+                    "{price}: {asked}"
+                );
+            }
+        })
+        .await;
+    }
+}

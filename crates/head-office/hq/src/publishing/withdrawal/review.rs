@@ -152,7 +152,31 @@ fn review_items(before: &[Record], state: &ScopeState<'_>) -> Result<Vec<Note>> 
         notes.push(i18n::admin::WithdrawalKeepsMerges { count, name }.note());
     }
 
+    notes.extend(review_shared_prices(&ended, state)?);
     notes.extend(review_moves(&edited, state)?);
+    Ok(notes)
+}
+
+/// Names the new price of a withdrawn item that stands for several of a store's own. They do not get their prices back,
+/// but share one of them.
+fn review_shared_prices(ended: &[&Item], state: &ScopeState<'_>) -> Result<Vec<Note>> {
+    let ended = BTreeMap::from_iter(ended.iter().map(|it| (&it.id, it)));
+
+    let mut notes = Vec::new();
+    for (store, id) in state.merged_repeatedly(ended.keys().copied())? {
+        let own = state.of_store(store)?;
+        if let Some((old, new)) = ended.get(&id).zip(own.item(&id))
+            && old.price != new.price
+        {
+            let question = i18n::admin::LargePriceChange {
+                name: format!("{} ({})", old.description, own.stores[0].name),
+                old: old.price,
+                new: new.price,
+            };
+            notes.push(question.note());
+        }
+        own.check()?;
+    }
     Ok(notes)
 }
 
