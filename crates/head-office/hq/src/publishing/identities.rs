@@ -21,7 +21,7 @@ use super::state::ScopeState;
 use crate::Result;
 
 pub(super) use merges::follow_pending_merges;
-pub(super) use recalls::{RecallDoubts, other_names};
+pub(super) use recalls::{RecallDoubts, inherited_recalls, other_names};
 pub(super) use taxes::missing_sent_taxes;
 pub(super) use terms::is_regrouped;
 

@@ -671,6 +671,7 @@ impl PublishPlan {
                 }));
             }
         }
+        copies.extend(identities::inherited_recalls(&change, state)?);
         change.writes.append(&mut copies);
         Ok(change.writes)
     }

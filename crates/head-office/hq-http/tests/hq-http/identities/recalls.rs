@@ -321,3 +321,27 @@ async fn a_recall_of_one_barcode_follows_goods_that_were_shipped_under_another()
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_recall_of_goods_without_a_barcode_follows_them_into_the_chains_item() {
+    for case @ (is_by_id, thing) in [true, false].into_iter().cartesian_product([4, 5]) {
+        with_chain(1, async |run| {
+            let own = run.start_with("7,Thing 4,5.00,").await;
+            let named = if is_by_id { &own.id.0 } else { "7" };
+            run.publish(format!("item_id,recalled_lots,reason\n{named},*,glass"))
+                .await;
+            run.sync_all().await;
+
+            let file = rows(&format!("item_id,description,price\n7,Thing {thing},5.00"));
+            let request = PublishRequest::of_files("Ada", file);
+            run.hq.publish(request, run.now_ms).await.unwrap();
+            run.sync_all().await;
+
+            let is_stopped = is_recalled(&run.shops[1], "L1");
+            if thing == 4 {
+                assert!(is_stopped, "{case:?}");
+            }
+        })
+        .await;
+    }
+}

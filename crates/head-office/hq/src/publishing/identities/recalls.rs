@@ -83,6 +83,50 @@ pub(in crate::publishing) fn other_names(
     Ok(names)
 }
 
+/// Returns the recalls that the chain's items take over from the stores' items that are merged into them. A recall under a
+/// barcode needs no such copy, but goods without one are recalled only by their ids.
+pub(in crate::publishing) fn inherited_recalls(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<RecordWrite>> {
+    let named = change.writes.iter().filter(|it| it.states("description"));
+    let named = BTreeSet::from_iter(named.map(RecordWrite::key));
+    let items = change.records.iter().filter_map(|record| match record {
+        Record::Item(item)
+            if named.contains(&record.key()) && super::is_new_or_relabeled(item, state) =>
+        {
+            Some(item)
+        }
+        _ => None,
+    });
+    let items = items.into_group_map_by(|it| it.id.number());
+    if items.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let mut inherited = Vec::new();
+    for slots in state.all_slots(RecordSection::Recalls)?.into_values() {
+        let Some(recall) = published_recall(&slots.published) else {
+            continue;
+        };
+        let Some(successors) = items.get(recall.item.number()) else {
+            continue;
+        };
+
+        for own in items_in_stores([recall.item.clone()].into_iter(), state)? {
+            let is_successor = |new: &&&Item| new.id != own.id && new.is_same_goods(&own);
+            inherited.extend(successors.iter().filter(is_successor).map(|new| {
+                let item = new.id.clone();
+                RecordWrite::Recall(Recall {
+                    item,
+                    ..recall.clone()
+                })
+            }));
+        }
+    }
+    Ok(inherited)
+}
+
 /// Asks about a recall by a number or a PLU code that stands for different goods in different stores.
 pub(super) fn review_recalled_numbers(
     change: &Change,
