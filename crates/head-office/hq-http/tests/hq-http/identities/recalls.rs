@@ -334,12 +334,15 @@ async fn a_recall_of_goods_without_a_barcode_follows_them_into_the_chains_item()
 
             let file = rows(&format!("item_id,description,price\n7,Thing {thing},5.00"));
             let request = PublishRequest::of_files("Ada", file);
-            run.hq.publish(request, run.now_ms).await.unwrap();
+            let preview = run.hq.publish(request, run.now_ms).await.unwrap().preview;
             run.sync_all().await;
 
             let is_stopped = is_recalled(&run.shops[1], "L1");
             if thing == 4 {
                 assert!(is_stopped, "{case:?}");
+            } else {
+                let is_told = preview.questions.iter().any(|it| it.contains("(glass)"));
+                assert_eq!(is_told, is_stopped, "{case:?}");
             }
         })
         .await;

@@ -127,6 +127,29 @@ pub(in crate::publishing) fn inherited_recalls(
     Ok(inherited)
 }
 
+/// Points out the new items that arrive recalled, because a recall has named their number while it meant a store's item.
+pub(super) fn review_recalled_newcomers(
+    items: &[&Item],
+    state: &ScopeState<'_>,
+) -> Result<Vec<Note>> {
+    let mut new = items.to_vec();
+    new.retain(|it| !it.id.is_from_a_store() && state.item(&it.id).is_none());
+    if new.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let recalls = state.all_slots(RecordSection::Recalls)?;
+    let notes = new.into_iter().filter_map(|item| {
+        let slots = recalls.get(&(RecordSection::Recalls, item.id.0.clone()))?;
+        let question = i18n::admin::RecallStays {
+            name: &item.description,
+            reason: published_recall(&slots.published)?.reason,
+        };
+        Some(question.note())
+    });
+    Ok(distinct(notes.collect()).collect())
+}
+
 /// Asks about a recall by a number or a PLU code that stands for different goods in different stores.
 pub(super) fn review_recalled_numbers(
     change: &Change,
