@@ -7,7 +7,6 @@
 //! Invariant: a publication never changes what a number, or a code of the store's own item, sells. Only a merge does
 //! that, and it is one change set.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
@@ -385,33 +384,23 @@ impl StoreView<'_> {
         };
         let current_rules = ruled(&mut Settings::clone(&self.settings()));
 
-        let items = RefCell::new(BTreeSet::new());
-        let collect = Relink {
-            item: &|id| {
-                items.borrow_mut().insert(id.clone());
-                id.clone()
-            },
-            product: &Clone::clone,
-            department: &Clone::clone,
-            customer: &Clone::clone,
-        };
-
+        let mut items = BTreeSet::new();
         for id in self.scheduled_change_sets()? {
             let set = self.scheduled_change_set(&id)?;
             for change in set.into_iter().flat_map(|it| it.changes) {
                 match change.record {
-                    Record::Item(item) => _ = items.borrow_mut().insert(item.id),
-                    Record::Promotion(mut promotion) => collect.promotion(&mut promotion),
+                    Record::Item(item) => _ = items.insert(item.id),
+                    promotion @ Record::Promotion(_) => items.extend(promotion.named_items()),
                     Record::Settings(mut settings) => {
                         let mut rules = ruled(&mut settings);
                         rules.retain(|it| !current_rules.contains(it));
-                        items.borrow_mut().extend(rules.into_iter().flatten());
+                        items.extend(rules.into_iter().flatten());
                     }
                     _ => {}
                 }
             }
         }
-        Ok(items.take())
+        Ok(items)
     }
 
     /// Returns each of the store's own items that waits to be merged.
