@@ -75,8 +75,12 @@ pub fn with_terms_of_parts(item: &Item, find: &dyn Fn(&ItemId) -> Option<Item>) 
     const DEPTH_MAX: usize = 4;
 
     fn derive(mut kit: Item, find: Lookup<'_>, depth: usize) -> Item {
+        if depth == DEPTH_MAX {
+            return kit;
+        }
+
         let mut deposits = Vec::new();
-        for part in kit.selling.kit.iter().filter(|_| depth < DEPTH_MAX) {
+        for part in &kit.selling.kit {
             let Some(component) = find(&part.item) else {
                 continue;
             };

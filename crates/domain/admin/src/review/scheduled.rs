@@ -44,7 +44,8 @@ pub(crate) fn review(
         .iter()
         .filter_map(|ScheduledWrite { starts_ms, write }| {
             let key = write.key();
-            let (old, new) = (replaced.get(&key)?, written.get(&key)?);
+            let old = replaced.get(&key)?;
+            let new = written.get(&key)?;
 
             // A price is expected to change again, unless it merely returns.
             let undoes = |field: &str| match write.field_value(field) {

@@ -197,11 +197,14 @@ impl Merger {
         });
 
         // A publication's notes are not shown before it reaches the stores.
-        let alcohol = self.unchecked_alcohol.values().next();
-        let alcohol = alcohol.filter(|_| self.has_unknown_taxes).map(|name| {
-            let count = self.unchecked_alcohol.len();
-            i18n::admin::UncheckedAlcohol { count, name }.note()
-        });
+        let is_publication = self.has_unknown_taxes;
+        let alcohol = match self.unchecked_alcohol.values().next() {
+            Some(name) if is_publication => {
+                let count = self.unchecked_alcohol.len();
+                Some(i18n::admin::UncheckedAlcohol { count, name }.note())
+            }
+            _ => None,
+        };
 
         [
             alcohol,

@@ -134,8 +134,11 @@ fn add_group(
 
     for mut write in writes {
         let key = write.key();
-        let stored = store.record(&key)?.filter(|_| !replaced.contains(&key));
-        let before = stored.map(|record| store.in_layer(record));
+        let before = if replaced.contains(&key) {
+            None
+        } else {
+            store.record(&key)?.map(|record| store.in_layer(record))
+        };
 
         if let RecordWrite::Implied(record) = write {
             match *record {
