@@ -144,12 +144,14 @@ impl Relink<'_> {
                 "departments" => names(node, &|text| (self.department)(&text.into()).0, found),
                 "customers" => names(node, &|text| (self.customer)(&text.into()).0, found),
                 "prices" if let Some(prices) = node.as_table_like() => {
-                    for (old, _) in prices.iter().filter(|(old, _)| item(old) != *old) {
-                        found.extend(
-                            prices
-                                .key(old)
-                                .and_then(|key| Some((key.span()?, item(old)))),
-                        );
+                    // A table cannot have a key twice. If two items become one, the price that it has already counts.
+                    let mut taken = BTreeSet::from_iter(prices.iter().map(|it| it.0.to_owned()));
+
+                    for (old, _) in prices.iter() {
+                        let new = item(old);
+                        if taken.insert(new.clone()) {
+                            found.extend(prices.key(old).and_then(|key| Some((key.span()?, new))));
+                        }
                     }
                 }
                 // The names of attributes are the store's own words.

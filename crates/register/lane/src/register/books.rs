@@ -106,13 +106,7 @@ fn follow_merges(text: String, store: &dyn Reference) -> String {
     };
     let mut relinked = PromotionRecord::new("", &text);
     relink.promotion(&mut relinked);
-
-    // A price list may have named both of two items that are now one.
-    if PromotionFile::parse(&relinked.text).is_ok() {
-        relinked.text
-    } else {
-        text
-    }
+    relinked.text
 }
 
 fn compile(text: Option<&str>, store: &StoreView<'_>) -> CompiledBook {
@@ -173,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_promotion_follows_its_item_into_a_merge_unless_that_breaks_it() {
+    fn a_promotion_follows_its_item_into_a_merge() {
         let file =
             |terms: &str| format!("schema = 1\n[[promotion]]\nid = 'p'\nname = \"Ann's\"\n{terms}");
         let selecting = |id| {
@@ -183,7 +177,9 @@ mod tests {
         };
         assert_eq!(follow_merges(selecting(MERGED), &Store), selecting("80"));
 
-        let both = file(&format!("prices = {{ '{MERGED}' = '1.00', 80 = '2.00' }}"));
-        assert_eq!(follow_merges(both.clone(), &Store), both);
+        // The chain's item keeps its own price, and the other promotions still follow.
+        let prices = format!("prices = {{ '{MERGED}' = '1.00', 80 = '2.00' }}");
+        let both = |id| format!("{}\n[[promotion]]\nid = 'q'\n{prices}", selecting(id));
+        assert_eq!(follow_merges(both(MERGED), &Store), both("80"));
     }
 }
