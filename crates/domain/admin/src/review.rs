@@ -82,6 +82,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
                 notes.extend(review_gift_card(item, state));
                 notes.extend(review_edit(item, state));
                 notes.extend(review_merge(item, state));
+                notes.extend(review_separation(item, state));
                 latest = Some(item);
 
                 let has_new_cost = matches!(
@@ -332,6 +333,23 @@ fn review_merge(item: &Item, state: &dyn AdminState) -> Option<Note> {
         }
         .note(),
     )
+}
+
+/// Asks about an edit that takes a merge back. The other item keeps the terms that it has gained, because they may be
+/// right for both: two beers with one barcode both need the age check.
+pub(crate) fn review_separation(item: &Item, records: &dyn Reference) -> Option<Note> {
+    if item.archived {
+        return None;
+    }
+
+    let merged = records.item(&item.id)?;
+    let chains = records.current_item(merged.replacement()?)?;
+    let question = admin::SeparatesMerged {
+        ours: &item.description,
+        theirs: &chains.description,
+        terms: describe_sale_terms(&chains, records),
+    };
+    Some(question.note())
 }
 
 /// Asks about a store's new items that take their numbers from another store's goods.

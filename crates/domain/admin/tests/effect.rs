@@ -27,6 +27,14 @@ fn item(number: usize) -> Item {
     }
 }
 
+/// Returns an item that has been merged into item 1.
+fn merged_item() -> Item {
+    let mut merged = item(ITEMS);
+    merged.archived = true;
+    merged.selling.replaced_by = Some(item(1).id);
+    merged
+}
+
 fn offer(id: &str, terms: &str) -> PromotionRecord {
     PromotionRecord::new(
         id,
@@ -36,6 +44,9 @@ fn offer(id: &str, terms: &str) -> PromotionRecord {
 
 impl Reference for Chain<'_> {
     fn item(&self, id: &ItemId) -> Option<Item> {
+        if *id == merged_item().id {
+            return Some(merged_item());
+        }
         id.0.parse().ok().filter(|it| *it < ITEMS).map(item)
     }
 
@@ -273,4 +284,22 @@ fn a_stock_command_is_questioned_by_its_size() {
             "{units} at {typed}: {asked}"
         );
     }
+}
+
+#[test]
+fn restoring_a_merged_item_names_the_terms_that_the_other_keeps() {
+    let restored = Record::Item(Item {
+        archived: false,
+        ..merged_item()
+    });
+    let expected = "Item 1, which keeps the stock of both and still sells with";
+    check(0, vec![restored.clone()], expected);
+
+    let chain = Chain {
+        sales: 0,
+        running: &[],
+    };
+    let notes = admin::review_reversal(&[(Record::Item(merged_item()), restored)], &chain);
+    let asked = String::from_iter(notes.iter().map(ToString::to_string));
+    assert!(asked.contains(expected) && asked.contains("21+"), "{asked}");
 }

@@ -6,7 +6,7 @@
 use catalog::{Employee, Item, ItemValue, Record, Reference, Settings};
 use i18n::{Note, admin};
 
-use super::{NAMES_MAX, describe_sale_terms, list, review_released_lots};
+use super::{NAMES_MAX, describe_sale_terms, list, review_released_lots, review_separation};
 
 const HARMLESS_FIELDS: [&str; 3] = ItemValue::fields(["description", Record::PRICE, "brand"]);
 /// The fields that have a question of their own.
@@ -23,6 +23,7 @@ pub fn review_reversal(pairs: &[(Record, Record)], state: &dyn Reference) -> Vec
             (Record::Item(old), Record::Item(new)) if !new.archived => {
                 if old.archived {
                     items.push(&old.description);
+                    notes.extend(review_separation(new, state));
                 } else {
                     edited.push((old, new));
                 }
