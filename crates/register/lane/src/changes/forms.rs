@@ -42,8 +42,22 @@ fn review_undo(
         return Ok(Vec::new());
     }
 
-    let notes = admin::review_reversal(&pairs, store);
+    let mut notes = admin::review_reversal(&pairs, store);
+    notes.extend(inverse.iter().find_map(|it| review_merged(it, store)));
     Ok(notes.into_iter().map(admin::Question).collect())
+}
+
+/// Points out that the earlier values of an item that has been merged since have no effect.
+fn review_merged(inverse: &Record, store: &dyn catalog::Reference) -> Option<i18n::Note> {
+    let Record::Item(item) = inverse else {
+        return None;
+    };
+
+    let question = i18n::admin::UndoesMerged {
+        ours: &item.description,
+        theirs: store.current_item(item.replacement()?)?.description,
+    };
+    Some(question.note())
 }
 
 impl Changes {
