@@ -53,6 +53,15 @@ async fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_no
     .await;
 
     home.hq.take().expect("there is a head office").0.kill();
+    let mut too_many = json!({ "type": "transfer", "action": { "fulfill": { "number": number } } });
+    too_many["lines"] =
+        json!([{ "code": ITEM, "quantity": "60" }, { "code": ITEM, "quantity": "60" }]);
+    let refused = warehouse.try_execute(json_command(&too_many)).await;
+    assert!(
+        format!("{refused:?}").contains("the stock is only 100"),
+        "{refused:?}"
+    );
+
     let ship = json!({ "type": "transfer", "action": { "fulfill": { "number": number } } });
     let shipped = warehouse.execute(json_command(&ship)).await.events;
     let [Event::Stock(StockEvent::TransferRecorded { transfer, .. })] = &shipped[..] else {

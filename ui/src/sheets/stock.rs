@@ -144,6 +144,8 @@ pub struct StockSheet {
     transfer: Option<String>,
     /// Shipped lines whose items are not in this store's catalog. They are received as shipped.
     unlisted: Vec<EnteredStockLine>,
+    /// The lines of the transfer that the lane has questioned. Recording them again confirms them.
+    questioned: Option<Vec<EnteredStockLine>>,
     /// The rows, newest first.
     rows: Vec<StockRow>,
     rows_added: usize,
@@ -306,21 +308,24 @@ impl StockSheet {
         cx.submit(COMMIT, Command::Stock(command));
     }
 
+    fn transfer_lines(&self, values: &FieldValues) -> Vec<EnteredStockLine> {
+        let rows = self.rows.iter().rev();
+        let arrived = rows.filter(|row| row.milli(values) > Some(0));
+
+        let lines = arrived.map(|row| row.to_line(values));
+        lines.chain(self.unlisted.iter().cloned()).collect()
+    }
+
     fn send_transfer(&self, cx: &mut SheetContext<'_>) {
-        let rows = self
-            .rows
-            .iter()
-            .rev()
-            .filter(|row| row.milli(cx.values()) > Some(0));
-        let lines = rows.map(|row| row.to_line(cx.values()));
-        let lines = Some(lines.chain(self.unlisted.iter().cloned()).collect());
-        let action = StockTransferAction::ReceiveNote {
-            codes: self.note_codes.clone(),
+        let lines = Some(self.transfer_lines(cx.values()));
+        let command = StockCommand::Transfer {
+            action: StockTransferAction::ReceiveNote {
+                codes: self.note_codes.clone(),
+            },
+            is_confirmed: lines == self.questioned,
+            lines,
         };
-        cx.submit(
-            TRANSFER,
-            Command::Stock(StockCommand::Transfer { action, lines }),
-        );
+        cx.submit(TRANSFER, Command::Stock(command));
     }
 
     fn report(&mut self, cx: &mut SheetContext<'_>) {
@@ -481,6 +486,15 @@ impl Sheet for StockSheet {
             SheetEvent::Done(TRANSFER, _) => {
                 cx.inform("stock-transfer-recorded");
                 cx.close();
+            }
+            SheetEvent::Failed(
+                TRANSFER,
+                LaneProblem::Refused {
+                    refusal: Refusal::StockUnconfirmed { .. },
+                    ..
+                },
+            ) => {
+                self.questioned = Some(self.transfer_lines(cx.values()));
             }
             // Enter in the empty search field ends the list.
             SheetEvent::Entered(SEARCH) if cx.text(SEARCH).is_empty() => cx.focus(REVIEW),

@@ -431,6 +431,10 @@ by_topic! {
                 /// The items. The default is the lines that were requested or shipped.
                 #[serde(default)]
                 lines: Option<Vec<EnteredStockLine>>,
+                /// Whether to ship more than the stock, or to receive far more than was shipped. Without this, the
+                /// command is then refused with `stock-unconfirmed`.
+                #[serde(default, rename = "confirm")]
+                is_confirmed: bool,
             },
         }
     }

@@ -250,15 +250,20 @@ impl Decider<'_> {
                 };
                 stock::move_stock(self.operator, &request, operation, self.ctx)
             }
-            Command::Stock(StockCommand::Transfer { action, lines }) => {
+            Command::Stock(StockCommand::Transfer {
+                action,
+                lines,
+                is_confirmed,
+            }) => {
                 let serial = format!("{:04}", self.register.transfers + 1);
-                crate::operations::transfers::decide_numbered(
+                let events = crate::operations::transfers::decide_numbered(
                     &serial,
                     self.operator,
                     action,
                     lines.as_deref(),
                     self.ctx,
-                )
+                )?;
+                stock::require_confirmation(events, *is_confirmed, self.ctx)
             }
         }
     }

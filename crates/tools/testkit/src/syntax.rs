@@ -320,7 +320,11 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
             quantity: owned(quantity),
             lot: lot.clone(),
         }]);
-        Command::Stock(StockCommand::Transfer { action, lines })
+        Command::Stock(StockCommand::Transfer {
+            action,
+            lines,
+            is_confirmed: true,
+        })
     };
     let operation = match operation {
         "ship" => return transfer(StockTransferAction::Ship { to: words }),

@@ -171,6 +171,13 @@ fn a_transfer_is_received_from_its_delivery_note_with_a_corrected_quantity() {
 }
 
 #[test]
+fn receiving_far_more_than_was_shipped_is_questioned() {
+    as_supervisor("!Stock @delivery-note")
+        .then("[quantity-1=4012] [review] [commit]", "changes by 4000")
+        .then("[commit]", "The transfer was recorded.");
+}
+
+#[test]
 fn a_manager_takes_back_an_expensive_item_without_a_receipt() {
     as_manager("!ReturnWithoutReceipt 10011 <Enter> 9 <Enter> <Right> <Enter> ID-7 <Enter>")
         .then("", "no more than")

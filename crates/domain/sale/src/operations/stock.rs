@@ -13,6 +13,7 @@ use money::{MILLI_MAX, Quantity, QuantityError, UnitCost};
 
 use super::costs::Costing;
 use super::stock_review::{KnownStock, review_stock};
+use super::transfers::review_transfer;
 use crate::cart::barcodes::find_item;
 use crate::cart::items::{self, FoundItem};
 use crate::cart::kits;
@@ -141,7 +142,16 @@ pub(crate) fn move_stock(
     ctx: &Context<'_>,
 ) -> Decision {
     let events = decide_movement(operator, args, operation, ctx)?;
-    if args.is_confirmed {
+    require_confirmation(events, args.is_confirmed, ctx)
+}
+
+/// Refuses the events of a stock command that looks like a mistake, unless it is confirmed.
+pub(crate) fn require_confirmation(
+    events: Vec<Event>,
+    is_confirmed: bool,
+    ctx: &Context<'_>,
+) -> Decision {
+    if is_confirmed {
         return Ok(events);
     }
 
@@ -179,6 +189,9 @@ fn review(event: &Event, ctx: &Context<'_>) -> Vec<Note> {
             None,
             before_milli,
         ),
+        Event::Stock(StockEvent::TransferRecorded { transfer, .. }) => {
+            return review_transfer(transfer, ctx);
+        }
         _ => return Vec::new(),
     };
 

@@ -1,15 +1,19 @@
 //! Requests, ships and receives transfers of stock between stores. No step needs head office to be reachable.
 
+use std::collections::BTreeMap;
+
 use catalog::{ItemId, Permission, RecordId};
+use i18n::Note;
 use model::StockTransferStage::{self, Received, Requested, Shipped};
 use model::{
-    ChainStore, DeliveryNoteScans, EnteredStockLine, Event, Refusal, StockEvent, StockTransfer,
-    StockTransferAction, StockTransferLine, StockTransferStep, StockValue, format_milli,
-    truncate_text,
+    ChainStore, DeliveryNoteScans, EnteredStockLine, Event, Refusal, StockEvent, StockOperation,
+    StockTransfer, StockTransferAction, StockTransferLine, StockTransferStep, StockValue,
+    format_milli, truncate_text,
 };
 
 use super::costs::Costing;
-use super::stock::{find_stocked, require_lots, stocked_parts};
+use super::stock::{find_stocked, on_hand_milli, require_lots, stocked_parts};
+use super::stock_review::{KnownStock, review_stock};
 use crate::cart::kits;
 use crate::cart::scan::check_not_recalled;
 use crate::input::{parse_number, parse_quantity};
@@ -103,6 +107,41 @@ pub(crate) fn decide_numbered(
         at: ctx.now,
     });
     Ok(Costing::new(ctx).book_events(vec![event]))
+}
+
+/// Reviews the latest step of a transfer. A shipment is a delivery in reverse, and what arrives beyond it is a find.
+pub(super) fn review_transfer(transfer: &StockTransfer, ctx: &Context<'_>) -> Vec<Note> {
+    let mut changes = BTreeMap::<_, i64>::new();
+    let mut add = |lines: &[StockTransferLine], sign: i64| {
+        for line in lines {
+            let change = changes
+                .entry((line.item.clone(), line.lot.clone()))
+                .or_default();
+            *change += sign * line.quantity.milli();
+        }
+    };
+    add(transfer.shipped_lines(), -1);
+
+    let mut operation = StockOperation::Receive { reference: None };
+    if let Some(received) = &transfer.received {
+        add(&received.lines, 1);
+        changes.retain(|_, milli| *milli > 0);
+        operation = StockOperation::Adjust {
+            reason: String::new(),
+        };
+    }
+
+    let mut notes = Vec::new();
+    for ((id, lot), milli) in changes {
+        if let Some(item) = ctx.reference.current_item(&id) {
+            let before = KnownStock {
+                milli: on_hand_milli(&item.id, lot.as_deref(), ctx),
+                cost: None,
+            };
+            notes.extend(review_stock(&item, &operation, milli, None, before));
+        }
+    }
+    notes
 }
 
 /// Finds another store of the chain by its id, or by its name if no other store has the same one.

@@ -274,6 +274,17 @@ pub(super) fn add(cx: &Cx) -> PageResult {
                 &taken,
             )?;
         }
+        WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. }) => {
+            let shipped = earlier.iter().filter(|it| it.item == item.id);
+            let replaced_milli: i64 = shipped.map(|it| it.count.milli).sum();
+
+            let mut found = line.clone();
+            if cx.param("mode") == "replace" {
+                found.milli = (line.milli - replaced_milli).max(0);
+            }
+            let reason = String::new();
+            entry::review(cx, &item, &StockOperation::Adjust { reason }, &found)?;
+        }
         _ => {}
     }
 
