@@ -300,6 +300,25 @@ impl RecordCheck {
     }
 }
 
+/// Completes a stock record with the quantity or the cost that only an `earlier` one in the same edit states.
+fn with_earlier_stock(record: Record, earlier: &Record) -> Record {
+    match (record, earlier) {
+        (
+            Record::Stock { item, milli, cost },
+            Record::Stock {
+                milli: old_milli,
+                cost: old_cost,
+                ..
+            },
+        ) => Record::Stock {
+            item,
+            milli: milli.or(*old_milli),
+            cost: cost.or(*old_cost),
+        },
+        (record, _) => record,
+    }
+}
+
 /// The records after an edit, and the fields that the edit writes even if they keep their values.
 type Written = (Vec<Record>, BTreeMap<RecordKey, BTreeSet<RecordField>>);
 
@@ -415,7 +434,7 @@ impl StoreView<'_> {
             };
 
             if let Some(place) = place {
-                records[place] = record;
+                records[place] = with_earlier_stock(record, &records[place]);
             } else {
                 places.insert(key, records.len());
                 records.push(record);

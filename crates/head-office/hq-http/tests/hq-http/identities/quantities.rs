@@ -66,7 +66,7 @@ async fn a_quantity_reaches_at_most_the_one_store_that_it_was_published_to() {
                 run.sync_all().await;
             }
 
-            let csv = "item_id,description,price,stock\n80,Thing 8,2.00,12";
+            let csv = "item_id,description,price,cost,stock\n80,Thing 8,2.00,1.00,12";
             let mut request = PublishRequest::of_files("Ada", file(kind, csv));
             request.scopes = vec![match scope {
                 "chain" => PublishScope::Chain,
@@ -94,6 +94,10 @@ async fn a_quantity_reaches_at_most_the_one_store_that_it_was_published_to() {
                 "{case:?}"
             );
             assert_eq!(preview.skipped.count == 0, applies, "{case:?}");
+
+            let level = run.shops[0].view().stock_level(&"80".into()).unwrap();
+            let has_cost = level.is_some_and(|it| it.stock.cost.is_some());
+            assert_eq!(has_cost, kind == ImportKind::Items, "{case:?}");
         })
         .await;
     }
