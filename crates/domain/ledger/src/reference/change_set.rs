@@ -473,7 +473,7 @@ impl StoreView<'_> {
             if is_stock(&record)
                 && let Some(import) = &import
             {
-                changes.push(self.prepare_stock_change(record, edit.source, import, id.lane)?);
+                changes.push(self.prepare_stock_change(record, edit.source, import, id)?);
             } else {
                 let stated = stated.get(&record.key());
                 changes.extend(self.prepare_change(record, stated, edit, revision)?);

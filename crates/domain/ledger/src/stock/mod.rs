@@ -133,10 +133,14 @@ impl StoreView<'_> {
         record: Record,
         source: ChangeSource,
         import: &StockImport,
-        lane: u32,
+        set: Revision,
     ) -> Result<RecordChange> {
         let mut revision = Revision {
-            ms: import.at.unix_ms,
+            // Scheduled change sets with one start are ordered by their steps.
+            ms: import
+                .at
+                .unix_ms
+                .saturating_add(set.step.saturating_sub(1).into()),
             ..Revision::default()
         };
         if let ChangeSource::Publication { number, .. } = source {
@@ -144,7 +148,7 @@ impl StoreView<'_> {
         } else if let Record::Stock { item, .. } = &record {
             let replaced_ms = self.import_rank_ms(item)?;
             revision.ms = revision.ms.max(replaced_ms.saturating_add(1));
-            revision.lane = lane;
+            revision.lane = set.lane;
         }
 
         let revisions = Revisions(revision, BTreeMap::new());

@@ -532,3 +532,29 @@ fn a_second_hiring_of_one_number_undoes_no_change_to_the_first() {
         assert_eq!(b.view().employee(&hired.id), Some(changed));
     }
 }
+
+#[test]
+fn the_later_of_two_costs_with_one_start_counts() {
+    for is_reversed in [false, true] {
+        let [mut a, ..] = lanes(vec![priced("milk", 100)]);
+        for (now_ms, text) in [(10, "10.00"), (20, "0.50")] {
+            let record = Record::Stock {
+                item: "milk".into(),
+                milli: None,
+                cost: Some(crate::stock::cost(text)),
+            };
+            a.schedule(now_ms, Edit::new("101", vec![record]));
+        }
+
+        let mut waiting = Vec::from_iter(a.view().scheduled_change_sets().unwrap());
+        if is_reversed {
+            waiting.reverse();
+        }
+        for id in waiting {
+            a.write(Fact::ChangeSetDue { id });
+        }
+
+        let level = a.view().stock_level(&"milk".into()).unwrap().unwrap();
+        assert_eq!(level.stock.cost, Some(crate::stock::cost("0.50")));
+    }
+}
