@@ -1246,6 +1246,7 @@ admin-lots-unchecked = { $name } is not tracked by lot, so its ordinary barcode 
 admin-lifts-recall = This lifts a recall of { $name } ({ $reasons }). Lots that go back on sale: { $count }, namely { $lots } (* stands for all). Recall again any that must stay off sale.
 admin-recall-stays = Head office’s recall of { $name } stays in effect ({ $reason }). Only head office can lift it.
 admin-recall-misses-namesakes = The recall means the chain’s items. Stores sell other goods under the same numbers, and those stay on sale: { $names }. To recall one of those, write its barcode or its full id.
+admin-recall-not-inherited = { $name } takes the place of goods that are recalled in only some stores ({ $reason }). That recall does not cover it. Recall item { $number } there too.
 admin-stays-merged = A store's { $ours } was merged into { $theirs } because of the old barcode, and still sells as that. If they are different goods, restore { $ours } among that store's archived items, give it its barcode again, and count both. Then correct the tax, minimum age and deposit of { $theirs } in that store, and in any to which it has shipped the goods: it keeps those of { $ours } there.
 admin-separates-merged = { $ours } was merged into { $theirs }, which keeps the stock of both and still sells with { $terms }. It may have taken those from { $ours }. Check them, and count both items.
 admin-undoes-merged = { $ours } has been merged into { $theirs } since, which this does not change. Edit that item instead.

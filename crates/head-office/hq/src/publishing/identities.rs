@@ -90,6 +90,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         .chain(terms::review_dependents_in_stores(change, state)?)
         .chain(recalls::review_lifted_recalls(change, state)?)
         .chain(recalls::review_recalled_newcomers(&items, state)?)
+        .chain(recalls::review_narrower_recalls(change, state)?)
         .chain(recalls::review_unchecked_lots(change, state)?)
         .chain(terms::review_passed_barcodes(&items, state)?)
         .chain(terms::review_moves(change, state)?)

@@ -542,6 +542,12 @@ impl<'a> ScopeState<'a> {
         slots::standing(self.tx, keys)
     }
 
+    /// Returns the writes to a section that stand in any scope, oldest first.
+    pub fn all_published(&self, section: RecordSection) -> Result<Vec<ScopedWrite>> {
+        let sql = "SELECT body FROM published_write WHERE section = $1 AND replaced_by = 0 ORDER BY number, place";
+        self.tx.decode(sql, params![section])
+    }
+
     /// Returns the records of one of the scope's stores, including its own.
     pub fn of_store(&self, store: StoreId) -> Result<ScopeState<'a>> {
         ScopeState::load(self.tx, &PublishScope::Store(store), self.now_ms)

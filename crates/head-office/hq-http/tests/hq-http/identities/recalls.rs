@@ -348,3 +348,49 @@ async fn a_recall_of_goods_without_a_barcode_follows_them_into_the_chains_item()
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_chains_item_that_replaces_recalled_goods_is_stopped_or_questioned() {
+    for case @ (number, is_regional) in ["7", "80"].into_iter().cartesian_product([false, true]) {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            let file =
+                |number| format!("item_id,description,price,plu\n{number},Thing 4,5.00,4011");
+            run.shops[0].import(&file("7"), run.now_ms);
+
+            let actor = admin::Actor::unrestricted("Ada");
+            for store in [0, 1].map(|it| run.shops[it].id()) {
+                run.hq
+                    .set_region(store, "West", &actor, run.now_ms)
+                    .await
+                    .unwrap();
+            }
+            run.sync_all().await;
+
+            let own = run.shops[0].scan("4011").unwrap().id;
+            let recall = rows(&format!("item_id,recalled_lots,reason\n{own},*,glass"));
+            let mut request = PublishRequest::of_files("Ada", recall);
+            if is_regional {
+                request.scopes = vec![PublishScope::Region("West".to_owned())];
+            }
+            run.hq.publish(request, run.now_ms).await.unwrap();
+            run.sync_all().await;
+
+            let request = PublishRequest::of_files("Ada", rows(&file(number)));
+            let preview = run.hq.publish(request, run.now_ms).await.unwrap().preview;
+            run.sync_all().await;
+
+            let is_stopped = |shop: &Shop| {
+                let store: &dyn Reference = &shop.view();
+                let item = shop.scan("4011").unwrap();
+                store.recalls_of(&item).next().is_some()
+            };
+            let is_told = preview.questions.iter().any(|it| it.contains("(glass)"));
+
+            assert!(is_stopped(&run.shops[0]), "{case:?}");
+            assert!(is_stopped(&run.shops[1]) || is_told, "{case:?}");
+            assert_eq!(is_stopped(&run.shops[2]), !is_regional, "{case:?}");
+        })
+        .await;
+    }
+}

@@ -1,6 +1,6 @@
 //! Finds the goods that a recall means in single stores, and those that it misses.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{Change, Question};
 use catalog::{
@@ -83,48 +83,89 @@ pub(in crate::publishing) fn other_names(
     Ok(names)
 }
 
-/// Returns the recalls that the chain's items take over from the stores' items that are merged into them. A recall under a
-/// barcode needs no such copy, but goods without one are recalled only by their ids.
-pub(in crate::publishing) fn inherited_recalls(
-    change: &Change,
+/// Returns the new items that replace recalled goods of a store, each with that recall. Only the recalls of the scopes
+/// that `is_wanted` accepts count. A recall under a barcode reaches such an item anyway, but goods without one are recalled
+/// only by their ids.
+fn recalled_successors<'c>(
+    change: &'c Change,
+    is_wanted: &dyn Fn(&PublishScope) -> bool,
     state: &ScopeState<'_>,
-) -> Result<Vec<RecordWrite>> {
-    let named = change.writes.iter().filter(|it| it.states("description"));
-    let named = BTreeSet::from_iter(named.map(RecordWrite::key));
+) -> Result<Vec<(&'c Item, Recall)>> {
+    let identified = change
+        .writes
+        .iter()
+        .filter(|it| it.states("description") || it.states(Record::CODES));
+    let identified = BTreeSet::from_iter(identified.map(RecordWrite::key));
     let items = change.records.iter().filter_map(|record| match record {
         Record::Item(item)
-            if named.contains(&record.key()) && super::is_new_or_relabeled(item, state) =>
+            if identified.contains(&record.key()) && super::is_new_or_relabeled(item, state) =>
         {
             Some(item)
         }
         _ => None,
     });
-    let items = items.into_group_map_by(|it| it.id.number());
+    let items = Vec::from_iter(items);
     if items.is_empty() {
         return Ok(Vec::new());
     }
 
-    let mut inherited = Vec::new();
-    for slots in state.all_slots(RecordSection::Recalls)?.into_values() {
-        let Some(recall) = published_recall(&slots.published) else {
-            continue;
-        };
-        let Some(successors) = items.get(recall.item.number()) else {
+    let mut by_item = BTreeMap::<_, Vec<_>>::new();
+    for write in state.all_published(RecordSection::Recalls)? {
+        if is_wanted(&write.scope) {
+            by_item
+                .entry(ItemId(write.key.1.clone()))
+                .or_default()
+                .push(write);
+        }
+    }
+
+    let mut found = Vec::new();
+    for own in items_in_stores(by_item.keys().cloned(), state)? {
+        let Some(recall) = by_item.get(&own.id).and_then(published_recall) else {
             continue;
         };
 
-        for own in items_in_stores([recall.item.clone()].into_iter(), state)? {
-            let is_successor = |new: &&&Item| new.id != own.id && new.is_same_goods(&own);
-            inherited.extend(successors.iter().filter(is_successor).map(|new| {
-                let item = new.id.clone();
-                RecordWrite::Recall(Recall {
-                    item,
-                    ..recall.clone()
-                })
-            }));
-        }
+        let successors = items
+            .iter()
+            .filter(|new| new.id != own.id && new.is_same_goods(&own));
+        found.extend(successors.map(|new| (*new, recall.clone())));
     }
-    Ok(inherited)
+    Ok(found)
+}
+
+/// Returns the recalls that the chain's items take over from the stores' items that are merged into them.
+pub(in crate::publishing) fn inherited_recalls(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<RecordWrite>> {
+    let covers_all = |scope: &PublishScope| state.lineage.contains(&scope.to_string());
+
+    let found = recalled_successors(change, &covers_all, state)?.into_iter();
+    let inherited = found.map(|(new, recall)| {
+        let item = new.id.clone();
+        RecordWrite::Recall(Recall { item, ..recall })
+    });
+    Ok(inherited.collect())
+}
+
+/// Points out the recalls that a new item cannot take over, because that would extend them to more stores.
+pub(super) fn review_narrower_recalls(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Vec<Note>> {
+    let covers_some =
+        |scope: &PublishScope| reaches(scope, state) && !state.lineage.contains(&scope.to_string());
+
+    let found = recalled_successors(change, &covers_some, state)?.into_iter();
+    let notes = found.map(|(new, recall)| {
+        i18n::admin::RecallNotInherited {
+            name: &new.description,
+            reason: recall.reason,
+            number: new.id.number(),
+        }
+        .note()
+    });
+    Ok(distinct(notes.collect()).collect())
 }
 
 /// Points out the new items that arrive recalled, because a recall has named their number while it meant a store's item.
