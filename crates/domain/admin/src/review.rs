@@ -435,9 +435,14 @@ fn review_shipped_goods(records: &[&Record], state: &dyn AdminState) -> Option<N
                     != (&new.tax, new.deposit, &new.selling.linked)
         })
     };
+
+    // Head office also knows which of its own items it has sent along with a shipment.
+    let is_head_office = matches!(state.site(), DecisionSite::HeadOffice { .. });
+    let may_have_copies = |item: &Item| is_head_office || item.id.is_from_a_store();
+
     let changed = BTreeSet::from_iter(records.iter().filter_map(|record| match record {
         Record::Recall(recall) if !recall.is_lifted() => Some(&recall.item),
-        Record::Item(item) if item.id.is_from_a_store() && has_new_terms(item) => Some(&item.id),
+        Record::Item(item) if may_have_copies(item) && has_new_terms(item) => Some(&item.id),
         _ => None,
     }));
     if changed.is_empty() {

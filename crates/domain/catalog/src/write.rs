@@ -9,6 +9,7 @@ use money::Currency;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::identity::RecordId;
 use crate::{
     Employee, EmployeeId, EmployeeValue, Item, ItemId, ItemValue, Recall, Record, RecordField,
     Reference, Role, Settings,
@@ -189,6 +190,21 @@ impl RecordWrite {
         required.iter().all(|field| self.states(field))
     }
 
+    /// Takes a merge back if this write creates one of head office's items, of which a store has had only a shipment.
+    /// The store's item is then merged into head office's instead, and follows its changes.
+    pub fn separate_copy(&self, item: &mut Item) {
+        let is_merged_copy = !item.id.is_from_a_store() && item.replacement().is_some();
+
+        if is_merged_copy
+            && matches!(self, RecordWrite::Item(..))
+            && self.creates()
+            && !self.states("archived")
+        {
+            item.archived = false;
+            item.selling.replaced_by = None;
+        }
+    }
+
     /// Returns the record that this makes of `before`, or `None` if there is none and this cannot create it.
     pub fn apply(&self, before: Option<&Record>) -> Option<Record> {
         if before.is_none() && !self.creates() {
@@ -202,6 +218,8 @@ impl RecordWrite {
                     // One of the values replaces this price, and its currency.
                     _ => Item::blank(id.clone(), Currency::USD),
                 };
+                self.separate_copy(&mut item);
+
                 for value in values {
                     value.clone().write(&mut item);
                 }

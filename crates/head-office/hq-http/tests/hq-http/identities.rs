@@ -8,6 +8,7 @@ mod dependents;
 mod examples;
 mod kept_values;
 mod parity;
+mod pilot_items;
 mod quantities;
 mod recalls;
 mod scheduled;

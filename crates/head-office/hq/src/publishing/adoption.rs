@@ -379,7 +379,7 @@ fn give_up_taken_codes(item: &mut Item, receiver: &ScopeState<'_>) {
         .extend(item.codes.extract_if(.., is_taken));
 }
 
-/// Returns the sender's own items that the receiver lacks, with whatever they need.
+/// Returns the sender's items that the receiver lacks, with whatever they need.
 fn missing_records(
     tx: &Tx<'_>,
     arrival: &Arrival,
@@ -404,8 +404,7 @@ fn missing_records(
         recalls.extend(missing_recalls(&item.id, &sender, &receiver, now_ms)?);
 
         // Only the receiver itself can create an item with its tag.
-        let is_foreign = sender.is_left_to_stores(&item.id) && !arrival.to.tag().owns(&item.id);
-        if !is_foreign || receiver.item(&item.id).is_some() {
+        if arrival.to.tag().owns(&item.id) || receiver.item(&item.id).is_some() {
             continue;
         }
 
@@ -594,10 +593,7 @@ impl HeadOffice {
         transfers: &[StockTransfer],
         now_ms: u64,
     ) -> Result<()> {
-        let may_need_items = |it: &&StockTransfer| {
-            it.is_open() || Arrival::of(it).items.iter().any(ItemId::is_from_a_store)
-        };
-        for copy in transfers.iter().filter(may_need_items) {
+        for copy in transfers {
             // Only head office's own copy shows what the other store has done.
             let number = copy.number.clone();
             let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2";

@@ -281,6 +281,13 @@ impl Slots {
             }
         }
 
+        if let Record::Item(item) = &mut record
+            && item.replacement().is_some()
+            && let Some(place) = self.in_effect("description", settings, now_ms)
+        {
+            self.published[place].record.separate_copy(item);
+        }
+
         let required: &[&str] = match &record {
             Record::Department(department) if department.is_removed() => return None,
             _ if published

@@ -1,0 +1,144 @@
+//! Ships an item that head office has published to only some stores, and then extends or withdraws it.
+
+use itertools::iproduct;
+
+use super::*;
+
+const HEADER: &str = "item_id,description,price,gtin";
+
+/// What the receiver has before the shipment.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Receiver {
+    Nothing,
+    SameGoods,
+    SameNumber,
+}
+
+/// What head office does after the shipment.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Sequel {
+    Nothing,
+    Rollout,
+    WithdrawnRollout,
+    Move,
+    Withdrawal,
+}
+
+impl Run {
+    async fn move_to_the_west(&mut self, shop: usize) {
+        let actor = admin::Actor::unrestricted("Ada");
+        let store = self.shops[shop].id();
+        self.hq
+            .set_region(store, "West", &actor, self.now_ms)
+            .await
+            .unwrap();
+        self.sync_all().await;
+    }
+
+    async fn send_file(&mut self, scope: PublishScope, csv: &str) -> PublishOutcome {
+        let mut request = PublishRequest::of_files("Ada", rows(csv));
+        request.scopes = vec![scope];
+
+        let outcome = self.hq.publish(request, self.now_ms).await.unwrap();
+        assert_eq!(outcome.preview.skipped.examples, [""; 0]);
+        self.sync_all().await;
+        outcome
+    }
+}
+
+fn west() -> PublishScope {
+    PublishScope::Region("West".to_owned())
+}
+
+fn pilot(price: &str) -> String {
+    format!("{HEADER}\n80,Thing 0,{price},{}", BARCODES[0])
+}
+
+#[tokio::test]
+async fn a_shipment_sells_wherever_its_item_was_published() {
+    let receivers = [Receiver::Nothing, Receiver::SameGoods, Receiver::SameNumber];
+    let sequels = [
+        Sequel::Nothing,
+        Sequel::Rollout,
+        Sequel::WithdrawnRollout,
+        Sequel::Move,
+        Sequel::Withdrawal,
+    ];
+
+    for case @ (receiver, sequel) in iproduct!(receivers, sequels) {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            let own = match receiver {
+                Receiver::Nothing => None,
+                Receiver::SameGoods => Some(format!("5,Thing 0,11.00,{}", BARCODES[0])),
+                Receiver::SameNumber => Some("80,Thing 5,3.00,".to_owned()),
+            };
+            if let Some(row) = own {
+                run.shops[1].import(&format!("{HEADER}\n{row}"), run.now_ms);
+            }
+
+            run.move_to_the_west(0).await;
+            let piloted = run.send_file(west(), &pilot("12.00")).await;
+            let shipped = run.shops[0].scan("80").unwrap();
+            run.transfer(0, 1, shipped).await;
+            run.sync_all().await;
+
+            let shipped_minor = if receiver == Receiver::SameGoods {
+                1100
+            } else {
+                1200
+            };
+            let expected_minor = match sequel {
+                Sequel::Nothing => shipped_minor,
+                Sequel::Rollout => {
+                    run.send_file(PublishScope::Chain, &pilot("13.00")).await;
+                    1300
+                }
+                Sequel::WithdrawnRollout => {
+                    let rollout = run.send_file(PublishScope::Chain, &pilot("13.00")).await;
+                    run.withdraw(rollout.number.unwrap()).await;
+                    shipped_minor
+                }
+                Sequel::Move => {
+                    run.move_to_the_west(1).await;
+                    1200
+                }
+                Sequel::Withdrawal => {
+                    run.withdraw(piloted.number.unwrap()).await;
+                    shipped_minor
+                }
+            };
+            run.sync_all().await;
+
+            let store: &dyn Reference = &run.shops[1].view();
+            let scanned = run.shops[1].scan(BARCODES[0]).unwrap();
+            let sold = store.current_item(&scanned.id).unwrap();
+
+            assert!(!sold.archived, "{case:?}");
+            assert_eq!(sold.price.minor(), expected_minor, "{case:?}");
+            assert_eq!(store.current_id(&"80".into()), sold.id, "{case:?}");
+            if receiver == Receiver::SameNumber {
+                assert_eq!(thing_of(&run.shops[1].scan("80").unwrap()), 5, "{case:?}");
+            }
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn new_terms_for_a_pilot_name_the_stores_that_have_received_it() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.move_to_the_west(0).await;
+        run.send_file(west(), &pilot("12.00")).await;
+
+        let shipped = run.shops[0].scan("80").unwrap();
+        run.transfer(0, 1, shipped).await;
+        run.sync_all().await;
+
+        let outcome = run.send_file(west(), "item_id,age_min\n80,21").await;
+        let asked = outcome.preview.questions.join(" ");
+        assert!(asked.contains("shipped"), "{asked}");
+    })
+    .await;
+}
