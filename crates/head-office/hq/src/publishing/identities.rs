@@ -59,6 +59,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         terms::review_neighbors_in_stores(change, state)?,
         staff::review_last_manager(change, state)?,
         terms::review_partial_adoptions(change, state)?,
+        terms::review_partial_rollouts(change, state)?,
         terms::review_scheduled_adoptions(&items, state),
         terms::review_local_companions(change, state),
         terms::review_recalled_adoptions(&items, change, state)?,

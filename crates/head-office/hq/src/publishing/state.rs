@@ -537,6 +537,34 @@ impl<'a> ScopeState<'a> {
         Ok(others.filter_map(|it| it.record.apply(None)).collect())
     }
 
+    /// Returns each version of these items that head office has created for, or sent to, stores that are not all of
+    /// this scope's, with its later edits there.
+    pub fn pilot_items(
+        &self,
+        ids: impl Iterator<Item = ItemId>,
+    ) -> Result<Vec<(PublishScope, Item)>> {
+        let ids = ids.filter(|id| !id.is_from_a_store() && !self.is_chains_item(id));
+        let keys = Vec::from_iter(ids.map(|id| indexable_key((RecordSection::Items, id.0))));
+
+        let mut found = Vec::new();
+        for writes in slots::standing(self.tx, &keys)?.values() {
+            let scopes = writes.iter().filter(|it| it.creates()).map(|it| &it.scope);
+
+            for scope in scopes.dedup() {
+                let applies =
+                    |it: &&ScopedWrite| it.scope == *scope || it.scope == PublishScope::Chain;
+                let slots = Slots {
+                    own: Vec::new(),
+                    published: writes.iter().filter(applies).cloned().collect(),
+                };
+                if let Some(Record::Item(item)) = self.resolve(&slots) {
+                    found.push((scope.clone(), item));
+                }
+            }
+        }
+        Ok(found)
+    }
+
     /// Returns the writes to these records that stand in any scope.
     pub fn published_anywhere(&self, keys: &[RecordKey]) -> Result<slots::Standing> {
         slots::standing(self.tx, keys)

@@ -126,6 +126,24 @@ async fn a_shipment_sells_wherever_its_item_was_published() {
 }
 
 #[tokio::test]
+async fn a_rollout_that_leaves_out_a_term_of_its_pilot_is_questioned() {
+    for (column, value) in [("age_min", "21"), ("deposit", "0.10")] {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            run.move_to_the_west(0).await;
+            run.send_file(west(), &pilot("12.00")).await;
+            run.send_file(west(), &format!("item_id,{column}\n80,{value}"))
+                .await;
+
+            let outcome = run.send_file(PublishScope::Chain, &pilot("12.00")).await;
+            let asked = outcome.preview.questions.join(" ");
+            assert!(asked.contains("would get without their tax"), "{asked}");
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
 async fn new_terms_for_a_pilot_name_the_stores_that_have_received_it() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;

@@ -36,21 +36,53 @@ pub(super) fn review_partial_adoptions(
 
     let mut partial = writes.iter().filter_map(|write| {
         let own = in_stores.get(&write.key())?;
-        let Record::Item(item) = own else {
-            return None;
-        };
-
-        let elsewhere = write.apply(None)?;
-        let is_lost = |field: &&str| {
-            !write.states(field) && own.field_value(field) != elsewhere.field_value(field)
-        };
-        TERMS.iter().any(is_lost).then_some(&item.description)
+        match own {
+            Record::Item(item) if leaves_out_terms(write, own) => Some(&item.description),
+            _ => None,
+        }
     });
 
     Ok(partial.next().map(|name| {
         let count = 1 + partial.count();
         i18n::admin::AdoptsWithoutTerms { count, name }.note()
     }))
+}
+
+/// Returns whether the item that `write` creates lacks a term that it has `elsewhere`.
+fn leaves_out_terms(write: &RecordWrite, elsewhere: &Record) -> bool {
+    write.apply(None).is_some_and(|created| {
+        let is_lost = |field: &&str| {
+            !write.states(field) && elsewhere.field_value(field) != created.field_value(field)
+        };
+        TERMS.iter().any(is_lost)
+    })
+}
+
+/// Asks the same about an item that head office has published to other stores before.
+pub(super) fn review_partial_rollouts(
+    change: &Change,
+    state: &ScopeState<'_>,
+) -> Result<Option<Note>> {
+    let created = change.writes.iter().filter_map(|write| match write {
+        RecordWrite::Item(id, _) if write.creates() => Some((id, write)),
+        _ => None,
+    });
+    let created = BTreeMap::from_iter(created);
+
+    let mut partial = BTreeMap::new();
+    for (_, pilot) in state.pilot_items(created.keys().copied().cloned())? {
+        let record = Record::Item(pilot.clone());
+        if created
+            .get(&pilot.id)
+            .is_some_and(|it| leaves_out_terms(it, &record))
+        {
+            partial.insert(pilot.id, pilot.description);
+        }
+    }
+
+    let count = partial.len();
+    let first = partial.into_values().next();
+    Ok(first.map(|name| i18n::admin::ExtendsWithoutTerms { count, name }.note()))
 }
 
 /// Asks about a store's items that spread to others without the changes that are scheduled for them there.
