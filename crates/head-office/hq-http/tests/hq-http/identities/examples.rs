@@ -3733,7 +3733,7 @@ async fn adopting_an_item_that_its_store_has_recalled_is_questioned() {
             }
 
             run.adopt(0, item).await;
-            assert_eq!(run.questions.contains("has recalled"), is_asked, "{lots:?}");
+            assert_eq!(run.questions.contains("are recalled"), is_asked, "{lots:?}");
         })
         .await;
     }

@@ -160,3 +160,48 @@ async fn new_terms_for_a_pilot_name_the_stores_that_have_received_it() {
     })
     .await;
 }
+
+const RECALL: &str = "item_id,recalled_lots,reason\n80,*,glass";
+
+#[tokio::test]
+async fn a_recall_of_a_pilot_reaches_its_barcode_and_names_other_goods_with_its_number() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        let own = format!(
+            "{HEADER}\n5,Thing 0,11.00,{}\n80,Thing 5,3.00,",
+            BARCODES[0]
+        );
+        run.shops[1].import(&own, run.now_ms);
+        run.move_to_the_west(0).await;
+        run.send_file(west(), &pilot("12.00")).await;
+
+        let outcome = run.send_file(PublishScope::Chain, RECALL).await;
+        let asked = outcome.preview.questions.join(" ");
+        assert!(
+            asked.contains("Thing 0") && asked.contains("Thing 5"),
+            "{asked}"
+        );
+
+        for shop in &run.shops[..2] {
+            let store: &dyn Reference = &shop.view();
+            let item = shop.scan(BARCODES[0]).unwrap();
+            assert!(store.recalls_of(&item).next().is_some());
+        }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_rollout_of_a_recalled_pilot_is_questioned() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.move_to_the_west(0).await;
+        run.send_file(west(), &pilot("12.00")).await;
+        run.send_file(west(), RECALL).await;
+
+        let outcome = run.send_file(PublishScope::Chain, &pilot("12.00")).await;
+        let asked = outcome.preview.questions.join(" ");
+        assert!(asked.contains("(glass)"), "{asked}");
+    })
+    .await;
+}

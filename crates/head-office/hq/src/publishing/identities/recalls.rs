@@ -58,6 +58,13 @@ fn labeled_in_stores(label: &str, state: &ScopeState<'_>) -> Result<Vec<Item>> {
     Ok(items)
 }
 
+/// Returns the versions of one of head office's items that only some of the scope's stores have.
+fn reached_pilots(id: &ItemId, state: &ScopeState<'_>) -> Result<Vec<Item>> {
+    let pilots = state.pilot_items([id.clone()].into_iter())?.into_iter();
+    let reached = pilots.filter(|(scope, _)| reaches(scope, state));
+    Ok(reached.map(|(_, item)| item).collect())
+}
+
 /// Returns the other ids and the barcodes under which stores may sell a recalled item, even stores that join later. A
 /// number or a barcode that the scope lacks stands for each store's item that has it.
 pub(in crate::publishing) fn other_names(
@@ -77,6 +84,10 @@ pub(in crate::publishing) fn other_names(
         names.extend(own.label_codes().filter_map(ItemCode::recall_key));
         names.extend(state.copies_of(&own.id)?);
         names.insert(own.id);
+    }
+
+    for pilot in reached_pilots(item, state)? {
+        names.extend(pilot.label_codes().filter_map(ItemCode::recall_key));
     }
 
     names.remove(item);
@@ -210,7 +221,8 @@ pub(super) fn review_recalled_numbers(
             continue;
         }
 
-        let found = labeled_in_stores(number, state)?;
+        let mut found = labeled_in_stores(number, state)?;
+        found.extend(reached_pilots(item, state)?);
         let found = Vec::from_iter(found.into_iter().map(Record::Item));
 
         let mut pairs = found.iter().array_combinations();

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminState, Change};
 use catalog::{
-    Category, CategoryDefaults, Item, ItemCode, ItemId, ItemValue, Record, RecordId, RecordSection,
-    RecordWrite, Reference, TaxId,
+    Category, CategoryDefaults, Item, ItemCode, ItemId, ItemValue, Record, RecordId, RecordKey,
+    RecordSection, RecordWrite, Reference, TaxId,
 };
 use i18n::Note;
 use itertools::Itertools;
@@ -13,6 +13,7 @@ use itertools::Itertools;
 use super::{NAMES_MAX, distinct, list};
 use crate::Result;
 use crate::publishing::opening::COMPARED_STORES_MAX;
+use crate::publishing::slots::published_recall;
 use crate::publishing::state::{LOOKUPS_MAX, ScopeState};
 
 /// The fields besides the price that decide what a customer pays, and who may buy.
@@ -124,7 +125,7 @@ pub(super) fn review_local_companions(change: &Change, state: &ScopeState<'_>) -
     })
 }
 
-/// Asks about a store's items that spread to others without that store's own recall.
+/// Asks about items that spread to other stores without the recall that some have.
 pub(super) fn review_recalled_adoptions(
     items: &[&Item],
     change: &Change,
@@ -135,8 +136,7 @@ pub(super) fn review_recalled_adoptions(
     let is_home =
         |id: &ItemId| state.is_one_store() && state.stores.iter().any(|it| it.store.tag().owns(id));
     let is_adopted = |it: &&&Item| {
-        it.id.is_from_a_store()
-            && created.contains(&(RecordSection::Items, it.id.0.clone()))
+        created.contains(&(RecordSection::Items, it.id.0.clone()))
             && !is_home(&it.id)
             && !state.is_chains_item(&it.id)
             && !state.is_published(RecordSection::Recalls, &it.id.0)
@@ -144,16 +144,27 @@ pub(super) fn review_recalled_adoptions(
 
     let key = |item: &Item| (RecordSection::Recalls, item.id.0.clone());
     let adopted = Vec::from_iter(items.iter().filter(is_adopted));
-    let recalls = state.in_stores(adopted.iter().map(|it| key(it)))?;
+    let keys = Vec::from_iter(adopted.iter().map(|it| key(it)));
+    let own = state.in_stores(keys.iter().cloned())?;
+    let published = state.published_anywhere(&keys)?;
+
+    let reason_for = |key: &RecordKey| match own.get(key) {
+        Some(Record::Recall(recall)) if !recall.is_lifted() => Some(recall.reason.clone()),
+        _ => {
+            let writes = published.get(key)?;
+            let in_scope = |scope| published_recall(writes.iter().filter(|it| it.scope == scope));
+            Some(
+                writes
+                    .iter()
+                    .find_map(|it| in_scope(it.scope.clone()))?
+                    .reason,
+            )
+        }
+    };
 
     let mut recalled = adopted
         .iter()
-        .filter_map(|it| match recalls.get(&key(it))? {
-            Record::Recall(recall) if !recall.is_lifted() => {
-                Some((&it.description, &recall.reason))
-            }
-            _ => None,
-        });
+        .filter_map(|it| Some((&it.description, reason_for(&key(it))?)));
     Ok(recalled.next().map(|(name, reason)| {
         let count = 1 + recalled.count();
         i18n::admin::AdoptsRecalled {
