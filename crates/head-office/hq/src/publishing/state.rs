@@ -1134,14 +1134,16 @@ impl AdminState for ScopeState<'_> {
         let mut others = self.or_default(ScopeStore::all(self.tx));
         others.retain(|other| self.stores.iter().all(|it| it.store != other.store));
 
-        let sent = standing.into_values().flatten().filter_map(|write| {
-            let receiver = others
-                .iter()
-                .find(|it| write.scope == PublishScope::Store(it.store))?;
-            matches!(write.record, RecordWrite::Implied(_))
-                .then(|| (ItemId(write.key.1), receiver.name.clone()))
-        });
-        sent.collect()
+        let mut sent = BTreeSet::new();
+        for write in standing.into_values().flatten() {
+            if matches!(write.record, RecordWrite::Implied(_)) {
+                let receivers = others
+                    .iter()
+                    .filter(|it| it.scopes().contains(&write.scope));
+                sent.extend(receivers.map(|it| (ItemId(write.key.1.clone()), it.name.clone())));
+            }
+        }
+        sent
     }
 
     fn scheduled_among(&self, items: &BTreeSet<&ItemId>) -> BTreeSet<ItemId> {
