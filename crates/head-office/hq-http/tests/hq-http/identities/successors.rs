@@ -86,3 +86,59 @@ async fn a_recall_of_an_archived_item_says_that_it_misses_a_successor() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_barcode_that_sells_a_chains_item_in_one_store_is_not_taken_silently() {
+    let origins = [
+        "published to the store",
+        "added by the store",
+        "left with a merged item",
+    ];
+
+    for case @ (origin, is_new) in iproduct!(origins, [true, false]) {
+        with_chain(1, async |run| {
+            let [barcode, first] = BARCODES;
+            let row = |number, codes: &str| {
+                format!("item_id,description,price,gtin,age_min\n{number},Thing 0,3.00,{codes},21")
+            };
+            let both = format!("{first};{barcode}");
+
+            run.start_with("9,Thing 9,1.00,").await;
+            match origin {
+                "published to the store" => {
+                    let mut request = PublishRequest::of_files("Ada", rows(&row(80, barcode)));
+                    request.scopes = vec![PublishScope::Store(run.shops[1].id())];
+                    run.submit(request).await.unwrap();
+                }
+                "added by the store" => {
+                    run.publish(row(80, first)).await;
+                    run.sync_all().await;
+                    run.shops[1].import(&format!("item_id,gtin\n80,{both}"), run.now_ms);
+                }
+                _ => {
+                    run.shops[1].import(&row(7, &both), run.now_ms);
+                    run.sync_all().await;
+                    run.publish(row(80, first)).await;
+                }
+            }
+            run.sync_all().await;
+
+            let mut file = format!("item_id,description,price,gtin\n81,Thing 1,1.00,{barcode}");
+            if !is_new {
+                run.publish("item_id,description,price\n81,Thing 1,1.00".to_owned())
+                    .await;
+                file = format!("item_id,gtin\n81,{barcode}");
+            }
+
+            let mut request = PublishRequest::of_files("Ada", rows(&file));
+            request.dry_run = true;
+            let preview = run.hq.publish(request, run.now_ms).await.unwrap().preview;
+
+            let asked = preview.questions.join(" ");
+            for expected in ["stay with the old item", "21+ to Sales tax"] {
+                assert!(asked.contains(expected), "{case:?}: {asked}");
+            }
+        })
+        .await;
+    }
+}

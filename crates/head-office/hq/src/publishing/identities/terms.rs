@@ -506,12 +506,44 @@ pub(super) fn review_dependents_in_stores(
     Ok(distinct(notes).collect())
 }
 
-/// Asks about barcodes that pass from one of the chain's items to another. Stores merge only their own items, so nothing
-/// else passes with them.
+/// Returns the item that a barcode sells in one store, unless that item will keep it or be merged into the `new` one.
+fn displaced_item(code: &ItemCode, new: &Item, home: &ScopeState<'_>) -> Option<Item> {
+    let holder = home.item_by_code(code)?;
+    let sold = (home as &dyn Reference).current_item(&holder.id)?;
+
+    let is_own = home.stores[0].store.tag().owns(&holder.id);
+    let is_chains = home.is_chains_item(&holder.id)
+        && (!holder.id.is_from_a_store() || home.has_published(&holder.id, Record::CODES));
+    let is_reconciled = !is_chains && sold.id == holder.id && (is_own || holder.is_same_goods(new));
+
+    (sold.id != new.id && !is_reconciled).then_some(sold)
+}
+
+/// Says that barcodes pass from the first item of each pair to the second, and on which terms.
+fn describe_passed(pairs: &[(Item, Item)], records: &ScopeState<'_>) -> Vec<Note> {
+    let summary = pairs.first().map(|(old, new)| {
+        i18n::admin::PassesBarcodes {
+            count: pairs.len(),
+            old: &old.description,
+            new: &new.description,
+        }
+        .note()
+    });
+    summary
+        .into_iter()
+        .chain(admin::review_successors(pairs, records))
+        .collect()
+}
+
+/// Asks about barcodes that pass from one of the chain's items to another, in all stores or in some. Stores merge only their
+/// own items, so nothing else passes with them.
 pub(super) fn review_passed_barcodes(items: &[&Item], state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let mut gained = Vec::new();
     for &item in items {
-        let known = state.item(&item.id).map_or(Vec::new(), |old| old.codes);
+        let known = state
+            .item(&item.id)
+            .filter(|it| state.is_chains_item(&it.id));
+        let known = known.map_or(Vec::new(), |old| old.codes);
         let new = item
             .codes
             .iter()
@@ -521,7 +553,7 @@ pub(super) fn review_passed_barcodes(items: &[&Item], state: &ScopeState<'_>) ->
 
     let holders = state.published_holders(gained.iter().map(|(code, _)| ItemCode::clone(code)))?;
     let mut passed = BTreeMap::new();
-    for (code, new) in gained {
+    for &(code, new) in &gained {
         for id in holders.get(code).into_iter().flatten() {
             if *id != new.id
                 && state.is_chains_item(id)
@@ -531,18 +563,47 @@ pub(super) fn review_passed_barcodes(items: &[&Item], state: &ScopeState<'_>) ->
             }
         }
     }
-    if passed.is_empty() {
-        return Ok(Vec::new());
-    }
 
     let pairs = passed.values().cloned().collect_vec();
-    let summary = i18n::admin::PassesBarcodes {
-        count: pairs.len(),
-        old: &pairs[0].0.description,
-        new: &pairs[0].1.description,
+    let mut notes = describe_passed(&pairs, state);
+
+    let created = state.holders_in_stores(gained.iter().map(|(code, _)| ItemCode::clone(code)))?;
+    let is_reviewed = |id: &ItemId| passed.contains_key(&(RecordSection::Items, id.0.clone()));
+    let tagged = created.values().flatten().filter(|id| id.is_from_a_store());
+    let own = state.in_stores(tagged.map(|id| (RecordSection::Items, id.0.clone())))?;
+
+    // Most barcodes are new, or belong to a store's item that will be merged, which saves reading each store.
+    let is_unmerged = |id: &ItemId| {
+        let record = own.get(&(RecordSection::Items, id.0.clone()));
+        id.is_from_a_store()
+            && !matches!(record, Some(Record::Item(it)) if it.replacement().is_some())
     };
-    let mut notes = vec![summary.note()];
-    notes.extend(admin::review_successors(&pairs, state));
+    gained.retain(|(code, new)| {
+        let published = holders.get(code).into_iter().flatten();
+        let added = created
+            .get(code)
+            .into_iter()
+            .flatten()
+            .filter(|id| !is_unmerged(id));
+        published
+            .chain(added)
+            .any(|id| *id != new.id && !is_reviewed(id))
+    });
+
+    for store in state.stores.iter().filter(|_| !gained.is_empty()) {
+        let home = state.of_store(store.store)?;
+        if gained.len() > LOOKUPS_MAX {
+            home.load_catalog();
+        }
+
+        let local = gained.iter().filter_map(|&(code, new)| {
+            let mut old = displaced_item(code, new, &home).filter(|it| !is_reviewed(&it.id))?;
+            old.description = format!("{} ({})", old.description, store.name);
+            Some((old, new.clone()))
+        });
+        notes.extend(describe_passed(&local.collect_vec(), &home));
+        home.check()?;
+    }
 
     for (store, keys) in state.stores_with_own_versions(&passed.keys().collect_vec(), &TERMS)? {
         let own = state.of_store(store)?;
