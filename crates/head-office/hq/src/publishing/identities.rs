@@ -117,14 +117,33 @@ fn identifies(write: &RecordWrite, state: &ScopeState<'_>) -> bool {
 }
 
 fn is_new_or_relabeled(item: &Item, state: &ScopeState<'_>) -> bool {
-    let is_adopted =
-        item.id.is_from_a_store() && !state.is_published(RecordSection::Items, &item.id.0);
+    let may_be_borrowed = item.id.is_from_a_store() || state.stores.len() > 1;
+    let is_adopted = may_be_borrowed && !state.is_published(RecordSection::Items, &item.id.0);
     is_adopted
         || state.item(&item.id).is_none_or(|old| {
             old.archived
                 || (&old.codes, &old.description, old.sold_by)
                     != (&item.codes, &item.description, item.sold_by)
         })
+}
+
+/// Returns the items that a change gives to the scope for the first time. Some of its stores may have one of head
+/// office's already.
+fn new_items<'c>(change: &'c Change, state: &ScopeState<'_>) -> Vec<&'c Item> {
+    let created = change.writes.iter().filter(|it| it.creates());
+    let created = BTreeSet::from_iter(created.map(RecordWrite::key));
+
+    let is_extended = |item: &Item| {
+        !item.id.is_from_a_store()
+            && state.stores.len() > 1
+            && !state.is_published(RecordSection::Items, &item.id.0)
+            && created.contains(&(RecordSection::Items, item.id.0.clone()))
+    };
+    let items = change.records.iter().filter_map(|record| match record {
+        Record::Item(item) if state.item(&item.id).is_none() || is_extended(item) => Some(item),
+        _ => None,
+    });
+    items.collect()
 }
 
 /// Lists the first few names, and counts the others.

@@ -205,3 +205,28 @@ async fn a_rollout_of_a_recalled_pilot_is_questioned() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_rollout_is_reviewed_alike_after_a_store_has_edited_its_pilot() {
+    for is_edited in [false, true] {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            run.shops[1].import(
+                &format!("{HEADER}\n5,Thing 0,11.00,{}", BARCODES[0]),
+                run.now_ms,
+            );
+            run.move_to_the_west(0).await;
+            run.send_file(west(), &pilot("12.00")).await;
+
+            if is_edited {
+                run.shops[0].import("item_id,price\n80,12.50", run.now_ms);
+                run.sync_all().await;
+            }
+
+            let outcome = run.send_file(PublishScope::Chain, &pilot("12.00")).await;
+            let asked = outcome.preview.questions.join(" ");
+            assert!(asked.contains("Thing 0 (11.00)"), "{is_edited}: {asked}");
+        })
+        .await;
+    }
+}

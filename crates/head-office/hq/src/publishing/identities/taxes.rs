@@ -7,7 +7,7 @@ use catalog::{Item, Record, RecordId, RecordSection, RecordWrite, Reference, Tax
 use i18n::Note;
 use itertools::Itertools;
 
-use super::{distinct, list};
+use super::{distinct, list, new_items};
 use crate::Result;
 use crate::publishing::state::ScopeState;
 
@@ -110,12 +110,8 @@ pub(super) fn review_missing_general_tax(
     state: &ScopeState<'_>,
 ) -> Result<Option<Note>> {
     let key = (RecordSection::Taxes, TaxId::STANDARD.to_owned());
-    let first = change.records.iter().find_map(|record| match record {
-        Record::Item(item) if item.tax.0 == TaxId::STANDARD && state.item(&item.id).is_none() => {
-            Some(item)
-        }
-        _ => None,
-    });
+    let mut new = new_items(change, state).into_iter();
+    let first = new.find(|it| it.tax.0 == TaxId::STANDARD);
     let Some(item) = first else {
         return Ok(None);
     };

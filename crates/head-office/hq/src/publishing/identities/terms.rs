@@ -10,7 +10,7 @@ use catalog::{
 use i18n::Note;
 use itertools::Itertools;
 
-use super::{NAMES_MAX, distinct, list};
+use super::{NAMES_MAX, distinct, list, new_items};
 use crate::Result;
 use crate::publishing::opening::COMPARED_STORES_MAX;
 use crate::publishing::slots::published_recall;
@@ -182,11 +182,8 @@ pub(super) fn review_uneven_defaults(
     change: &Change,
     state: &ScopeState<'_>,
 ) -> Result<Option<Note>> {
-    let new = change.records.iter().filter_map(|record| match record {
-        Record::Item(item) if !item.archived && !item.id.is_from_a_store() => Some(item),
-        _ => None,
-    });
-    let new = Vec::from_iter(new.filter(|it| state.item(&it.id).is_none()));
+    let mut new = new_items(change, state);
+    new.retain(|it| !it.archived && !it.id.is_from_a_store());
     if new.is_empty() || state.is_one_store() {
         return Ok(None);
     }
@@ -251,11 +248,7 @@ pub(super) fn review_neighbors_in_stores(
     change: &Change,
     state: &ScopeState<'_>,
 ) -> Result<Option<Note>> {
-    let new = change.records.iter().filter_map(|record| match record {
-        Record::Item(item) if state.item(&item.id).is_none() => Some(item),
-        _ => None,
-    });
-    let mut new = new.collect_vec();
+    let mut new = new_items(change, state);
 
     // A new variant takes its terms from the others in each store.
     if new.iter().any(|it| it.product().is_some()) {
