@@ -537,6 +537,12 @@ impl<'a> ScopeState<'a> {
         Ok(others.filter_map(|it| it.record.apply(None)).collect())
     }
 
+    /// Returns whether a write to `scope` reaches one of the stores.
+    pub fn is_reached_by(&self, scope: &PublishScope) -> bool {
+        self.lineage.contains(&scope.to_string())
+            || self.stores.iter().any(|it| it.scopes().contains(scope))
+    }
+
     /// Returns each version of these items that head office has created for, or sent to, stores that are not all of
     /// this scope's, with its later edits there.
     pub fn pilot_items(

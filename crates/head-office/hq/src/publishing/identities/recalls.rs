@@ -15,12 +15,6 @@ use crate::publishing::slots::published_recall;
 use crate::publishing::state::ScopeState;
 use crate::{PublishScope, Result};
 
-/// Returns whether a write to `scope` reaches one of the stores.
-fn reaches(scope: &PublishScope, state: &ScopeState<'_>) -> bool {
-    state.lineage.contains(&scope.to_string())
-        || state.stores.iter().any(|it| it.scopes().contains(scope))
-}
-
 /// Returns those of some items that the scope's stores have created, or have received from a store outside it.
 fn items_in_stores(ids: impl Iterator<Item = ItemId>, state: &ScopeState<'_>) -> Result<Vec<Item>> {
     let keys = Vec::from_iter(ids.map(|id| (RecordSection::Items, id.0)));
@@ -28,7 +22,7 @@ fn items_in_stores(ids: impl Iterator<Item = ItemId>, state: &ScopeState<'_>) ->
 
     for write in state.published_anywhere(&keys)?.into_values().flatten() {
         if write.is_set()
-            && reaches(&write.scope, state)
+            && state.is_reached_by(&write.scope)
             && let Some(record) = write.record.apply(None)
         {
             found.entry(write.key).or_insert(record);
@@ -61,7 +55,7 @@ fn labeled_in_stores(label: &str, state: &ScopeState<'_>) -> Result<Vec<Item>> {
 /// Returns the versions of one of head office's items that only some of the scope's stores have.
 fn reached_pilots(id: &ItemId, state: &ScopeState<'_>) -> Result<Vec<Item>> {
     let pilots = state.pilot_items([id.clone()].into_iter())?.into_iter();
-    let reached = pilots.filter(|(scope, _)| reaches(scope, state));
+    let reached = pilots.filter(|(scope, _)| state.is_reached_by(scope));
     Ok(reached.map(|(_, item)| item).collect())
 }
 
@@ -164,8 +158,9 @@ pub(super) fn review_narrower_recalls(
     change: &Change,
     state: &ScopeState<'_>,
 ) -> Result<Vec<Note>> {
-    let covers_some =
-        |scope: &PublishScope| reaches(scope, state) && !state.lineage.contains(&scope.to_string());
+    let covers_some = |scope: &PublishScope| {
+        state.is_reached_by(scope) && !state.lineage.contains(&scope.to_string())
+    };
 
     let found = recalled_successors(change, &covers_some, state)?.into_iter();
     let notes = found.map(|(new, recall)| {
@@ -415,7 +410,7 @@ fn recalls_an_item(
     let mut published = state.published_anywhere(&keys)?.into_values().flatten();
 
     Ok(
-        published.any(|it| it.creates() && reaches(&it.scope, state))
+        published.any(|it| it.creates() && state.is_reached_by(&it.scope))
             || !state.in_stores(keys.into_iter())?.is_empty(),
     )
 }
