@@ -122,6 +122,44 @@ impl Staged<'_, '_> {
     }
 }
 
+/// Asks about the rows whose barcode sells another item in some stores, because head office has given them that one.
+fn review_missed_pilots<'r>(
+    rows: impl Iterator<Item = &'r RowPatch>,
+    staged: &Staged<'_, '_>,
+) -> Result<Option<admin::Question>> {
+    let state = staged.state;
+    if state.stores.len() < 2 {
+        return Ok(None);
+    }
+
+    let codes = rows.filter_map(RowPatch::barcode_key);
+    let holders = state.published_holders(codes)?;
+
+    let mut ids = BTreeSet::from_iter(holders.values().flatten().cloned());
+    ids.retain(|id| {
+        !staged
+            .records
+            .contains_key(&(RecordSection::Items, id.0.clone()))
+    });
+
+    let mut missed = BTreeMap::new();
+    for (scope, item) in state.pilot_items(ids.into_iter())? {
+        let is_meant = !item.archived && item.codes.iter().any(|it| holders.contains_key(it));
+        if is_meant && state.is_reached_by(&scope) {
+            missed.insert(item.id, item.description);
+        }
+    }
+
+    Ok(missed.first_key_value().map(|(id, name)| {
+        let question = i18n::admin::BarcodeOfPilot {
+            count: missed.len(),
+            name,
+            number: id.number(),
+        };
+        admin::Question(question.note())
+    }))
+}
+
 impl Reference for Staged<'_, '_> {
     lookups!();
 
@@ -342,6 +380,7 @@ impl FileWrites {
 
         store.check()?;
         read.questions.extend(read.recall_doubts.questions());
+        read.questions.extend(review_missed_pilots(rows, &staged)?);
 
         if let ([only], count @ 1..) = (&state.stores[..], read.opened_stocks) {
             let question = i18n::admin::OpensStock {

@@ -230,3 +230,22 @@ async fn a_rollout_is_reviewed_alike_after_a_store_has_edited_its_pilot() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_price_by_barcode_names_the_pilot_that_it_misses() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.shops[1].import(
+            &format!("{HEADER}\n5,Thing 0,11.00,{}", BARCODES[0]),
+            run.now_ms,
+        );
+        run.move_to_the_west(0).await;
+        run.send_file(west(), &pilot("12.00")).await;
+
+        let file = format!("gtin,price\n{},12.50", BARCODES[0]);
+        let outcome = run.send_file(PublishScope::Chain, &file).await;
+        let asked = outcome.preview.questions.join(" ");
+        assert!(asked.contains("publish for item 80"), "{asked}");
+    })
+    .await;
+}
