@@ -582,6 +582,26 @@ impl<'a> ScopeState<'a> {
         self.tx.decode(sql, params![section])
     }
 
+    /// Returns the standing writes to items that reach only some of the stores.
+    pub fn narrower_item_writes(&self) -> Result<Vec<ScopedWrite>> {
+        let [chain, region, store] = &self.lineage;
+        let sql = "SELECT body FROM published_write WHERE section = $1
+                   AND scope NOT IN ($2, $3, $4) AND replaced_by = 0 ORDER BY number, place";
+
+        let mut writes: Vec<ScopedWrite> = self
+            .tx
+            .decode(sql, params![RecordSection::Items, chain, region, store])?;
+        writes.retain(|it| it.is_set() && self.is_reached_by(&it.scope));
+        Ok(writes)
+    }
+
+    /// Returns each version of an item that a store has saved.
+    pub fn items_saved_in(&self, store: StoreId) -> Result<Vec<Record>> {
+        let sql = "SELECT body FROM store_write WHERE store = $1 AND section = $2";
+        let writes: Vec<OwnWrite> = self.tx.decode(sql, params![store, RecordSection::Items])?;
+        Ok(writes.into_iter().map(|it| it.change.record).collect())
+    }
+
     /// Returns the records of one of the scope's stores, including its own.
     pub fn of_store(&self, store: StoreId) -> Result<ScopeState<'a>> {
         ScopeState::load(self.tx, &PublishScope::Store(store), self.now_ms)

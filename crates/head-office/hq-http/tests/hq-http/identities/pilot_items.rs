@@ -249,3 +249,37 @@ async fn a_price_by_barcode_names_the_pilot_that_it_misses() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn archiving_an_item_names_what_needs_it_in_only_some_stores() {
+    for author in ["store", "region", "pilot"] {
+        with_chain(1, async |run| {
+            run.start_with("9,Thing 9,1.00,").await;
+            run.move_to_the_west(0).await;
+            let items = "item_id,description,price\n70,Thing 7,2.00\n71,Thing 8,0.10";
+            run.send_file(PublishScope::Chain, items).await;
+
+            let link = "item_id,linked\n70,71~";
+            match author {
+                "store" => run.shops[0].import(link, run.now_ms),
+                "region" => _ = run.send_file(west(), link).await,
+                _ => {
+                    _ = run
+                        .send_file(
+                            west(),
+                            "item_id,description,price,linked\n80,Thing 6,2.00,71",
+                        )
+                        .await
+                }
+            }
+            run.sync_all().await;
+
+            let outcome = run
+                .send_file(PublishScope::Chain, "item_id,archived\n71,yes")
+                .await;
+            let asked = outcome.preview.questions.join(" ");
+            assert!(asked.contains("needs Thing 8"), "{author}: {asked}");
+        })
+        .await;
+    }
+}

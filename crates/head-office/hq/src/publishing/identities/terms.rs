@@ -465,7 +465,13 @@ pub(super) fn review_defaults_in_stores(
     Ok(super::distinct(admin::review_own_items(items, before, after)).collect())
 }
 
-/// Asks about the effect of a change on the stores' own kits, and on their own items that are linked to others.
+/// Returns whether a change takes an item off sale, so that it needs no other any more.
+fn is_archived_by(change: &Change, id: &ItemId) -> bool {
+    let mut records = change.records.iter();
+    records.any(|it| matches!(it, Record::Item(item) if item.id == *id && item.archived))
+}
+
+/// Asks about the effect of a change on the kits and the linked items that only some stores have, whoever has made them.
 pub(super) fn review_dependents_in_stores(
     change: &Change,
     state: &ScopeState<'_>,
@@ -474,25 +480,52 @@ pub(super) fn review_dependents_in_stores(
         return Ok(Vec::new());
     }
 
+    let with_companions = |record: Record| match record {
+        Record::Item(item) if item.selling.companions().next().is_some() => Some(item.id),
+        _ => None,
+    };
+    let narrower = state
+        .narrower_item_writes()?
+        .into_iter()
+        .filter_map(|write| {
+            let blank = Item::blank(ItemId(write.key.1), state.settings.currency);
+            Some((
+                write.scope,
+                with_companions(write.record.apply(Some(&Record::Item(blank)))?)?,
+            ))
+        });
+    let narrower = narrower.collect_vec();
+
     let mut notes = Vec::new();
     for store in &state.stores {
-        let keys = state.own_items_in(store.store, |_| true)?;
+        let scopes = store.scopes();
+        let sent = narrower.iter().filter(|(scope, _)| scopes.contains(scope));
+        let saved = state
+            .items_saved_in(store.store)?
+            .into_iter()
+            .filter_map(with_companions);
 
-        let mut dependents = Vec::new();
-        for record in state.in_stores(keys.into_iter())?.into_values() {
-            if let Record::Item(mut item) = record
-                && item.selling.companions().next().is_some()
-                && !state.is_published(RecordSection::Items, &item.id.0)
-            {
-                item.description = format!("{} ({})", item.description, store.name);
-                dependents.push(item);
-            }
-        }
-        if dependents.is_empty() {
+        let ids = BTreeSet::from_iter(saved.chain(sent.map(|(_, id)| id.clone())));
+        if ids.is_empty() {
             continue;
         }
 
+        // The rules ask about what the whole scope has.
+        let is_local = |item: &Item| {
+            let shared = state
+                .item(&item.id)
+                .filter(|it| state.is_published(RecordSection::Items, &it.id.0));
+            shared.is_none_or(|it| !it.selling.companions().eq(item.selling.companions()))
+        };
+
         let own = state.of_store(store.store)?;
+        let mut dependents =
+            Vec::from_iter(ids.iter().filter_map(|id| own.item(id)).filter(is_local));
+        dependents.retain(|it| !is_archived_by(change, &it.id));
+        for item in &mut dependents {
+            item.description = format!("{} ({})", item.description, store.name);
+        }
+
         notes.extend(admin::review_dependents(&change.records, &dependents, &own));
         own.check()?;
     }
