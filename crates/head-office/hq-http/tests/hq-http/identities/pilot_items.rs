@@ -283,3 +283,29 @@ async fn archiving_an_item_names_what_needs_it_in_only_some_stores() {
         .await;
     }
 }
+
+fn settings_request(text: &str) -> PublishRequest {
+    PublishRequest::of_files("Ada", vec![catalog::FilePart::Settings(text.to_owned())])
+}
+
+#[tokio::test]
+async fn new_defaults_name_a_pilot_that_does_not_get_them() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.move_to_the_west(0).await;
+        run.send_file(
+            west(),
+            "item_id,description,price,department\n80,Thing 6,2.00,Energy",
+        )
+        .await;
+
+        run.submit(settings_request("[categories.energy]\nage_min = 18"))
+            .await;
+        assert!(
+            run.questions.contains("such as Thing 6"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}

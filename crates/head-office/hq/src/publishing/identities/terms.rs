@@ -458,10 +458,21 @@ pub(super) fn review_defaults_in_stores(
     keys.retain(|(section, id)| !state.is_published(*section, id));
 
     let records = state.in_own_stores(keys.into_iter())?;
-    let items = records.values().filter_map(|record| match record {
+    let own = records.values().filter_map(|record| match record {
         Record::Item(item) => Some(item),
         _ => None,
     });
+
+    let created = state
+        .narrower_item_writes()?
+        .into_iter()
+        .filter(|it| it.creates());
+    let mut pilots = state.pilot_items(created.map(|it| ItemId(it.key.1)).unique())?;
+    pilots.retain(|(scope, item)| state.is_reached_by(scope) && !item.archived);
+
+    let items = own
+        .chain(pilots.iter().map(|(_, item)| item))
+        .unique_by(|it| &it.id);
     Ok(super::distinct(admin::review_own_items(items, before, after)).collect())
 }
 
