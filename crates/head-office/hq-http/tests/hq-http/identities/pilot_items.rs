@@ -309,3 +309,23 @@ async fn new_defaults_name_a_pilot_that_does_not_get_them() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_new_variant_is_questioned_if_it_escapes_a_regions_ban() {
+    with_chain(1, async |run| {
+        let variant = |number: &str, size: &str| {
+            format!("item_id,description,price,variant_of,variant_options\n{number},Thing 6 {size},1.00,Thing 6,Size={size}")
+        };
+        run.start_with("9,Thing 9,1.00,").await;
+        run.move_to_the_west(0).await;
+        run.publish(variant("80", "S")).await;
+
+        let mut ban = settings_request("not_sold = [{ goods.items = ['80'] }]");
+        ban.scopes = vec![west()];
+        run.submit(ban).await;
+
+        run.publish(variant("81", "L")).await;
+        assert!(run.questions.contains("A sales ban"), "{}", run.questions);
+    })
+    .await;
+}

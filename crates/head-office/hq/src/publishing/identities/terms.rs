@@ -295,12 +295,6 @@ pub(super) fn review_variants_in_stores(
         return Ok(Vec::new());
     }
 
-    // Variants with the same terms need only one comparison.
-    for added in new.values_mut() {
-        let mut seen = BTreeSet::new();
-        added.retain(|(write, _)| seen.insert(TERMS.map(|field| write.field_value(field))));
-    }
-
     let mut variants = BTreeMap::new();
     state.each_item(&mut |item| {
         if let Some(added) = new.get(product_of(item)).filter(|_| !item.archived) {
@@ -311,6 +305,20 @@ pub(super) fn review_variants_in_stores(
 
     let deviating = state.stores_with_own_versions(&variants.keys().collect_vec(), &TERMS)?;
     let mut notes = Vec::new();
+    for store in state.stores.iter().filter(|_| !variants.is_empty()) {
+        let bans = &state.of_store(store.store)?.settings.not_sold;
+        let is_banned = |item: &Item| bans.iter().any(|it| it.goods.matches_item(item));
+
+        let banned = variants.values().filter(|(old, _)| is_banned(old));
+        let mut added = banned.flat_map(|(_, added)| added.iter().map(|(_, new)| new));
+        if *bans != state.settings.not_sold
+            && let Some(free) = added.find(|it| !is_banned(it))
+        {
+            let name = format!("{} ({})", free.description, store.name);
+            notes.push(i18n::admin::LeavesBan { name }.note());
+        }
+    }
+
     for (store, keys) in deviating {
         let own = state.of_store(store)?;
         let describe = |item: &Item| admin::describe_sale_terms(item, &own);
@@ -320,7 +328,14 @@ pub(super) fn review_variants_in_stores(
         }
 
         let existing = keys.iter().filter_map(|key| variants.get(key));
-        let mut pairs = existing.flat_map(|(old, added)| added.iter().map(move |new| (old, new)));
+
+        // Variants with the same terms need only one comparison.
+        let mut pairs = existing.flat_map(|(old, added)| {
+            let distinct = added
+                .iter()
+                .unique_by(|(write, _)| TERMS.map(|field| write.field_value(field)));
+            distinct.map(move |new| (old, new))
+        });
         let differing = pairs.find_map(|(chains, (write, added))| {
             let local = own.item(&chains.id).filter(|it| !it.archived)?;
 
