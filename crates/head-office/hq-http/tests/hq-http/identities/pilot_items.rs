@@ -329,3 +329,22 @@ async fn a_new_variant_is_questioned_if_it_escapes_a_regions_ban() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_dismissal_names_a_second_record_that_a_region_was_given() {
+    with_chain(1, async |run| {
+        let list = |number| format!("employee_id,name,role,pin\n{number},Eve,cashier,58{number}");
+        run.start_with("9,Thing 9,1.00,").await;
+        run.move_to_the_west(0).await;
+        run.send_file(west(), &list(41)).await;
+        run.send_file(PublishScope::Chain, &list(70)).await;
+
+        run.publish("employee_id,left\n70,yes".to_owned()).await;
+        assert!(
+            run.questions.contains("can still sign in"),
+            "{}",
+            run.questions
+        );
+    })
+    .await;
+}

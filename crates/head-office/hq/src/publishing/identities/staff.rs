@@ -78,7 +78,11 @@ pub(super) fn review_second_records(
         let mut staff = own.employees();
         own.check()?;
 
-        staff.retain(|one| !one.left && store.store.tag().owns(&one.id) && !ids.contains(&one.id));
+        let is_local = |one: &Employee| {
+            store.store.tag().owns(&one.id)
+                || !state.is_published(RecordSection::Employees, &one.id.0)
+        };
+        staff.retain(|one| !one.left && is_local(one) && !ids.contains(&one.id));
         for one in staff {
             if names.contains(&fold_text(&one.name)) {
                 kept.push(format!("{} · {}", one.name, store.name));
