@@ -46,6 +46,17 @@ fn describe(
         let new = admin::describe_sale_terms(new, after);
         return Some(format!("{change} ({old} → {new})"));
     }
+
+    if let Record::Item(new) = &new
+        && let Some(displaced) = new.codes.iter().find_map(|it| before.item_by_code(it))
+        && displaced.id != new.id
+    {
+        let [old, new] = [(&displaced, before), (new, after)].map(|(item, state)| {
+            let terms = admin::describe_sale_terms(item, state);
+            format!("{} {}, {terms}", item.description, item.exact_price())
+        });
+        return Some(format!("{change} ({old} → {new})"));
+    }
     Some(change)
 }
 
