@@ -2450,7 +2450,7 @@ async fn a_dismissal_names_everybody_who_keeps_a_stores_own_record() {
                 .await;
 
             let told = &run.questions;
-            assert!(told.contains("that name itself: 1 (Ben · "), "{told}");
+            assert!(told.contains("with that name: 1 (Ben · "), "{told}");
         })
         .await;
     }
