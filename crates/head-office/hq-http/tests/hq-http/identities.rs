@@ -7,6 +7,7 @@
 mod dependents;
 mod examples;
 mod kept_values;
+mod overrides;
 mod parity;
 mod pilot_items;
 mod quantities;

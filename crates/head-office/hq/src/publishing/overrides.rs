@@ -1,16 +1,16 @@
-//! Asks before a publication replaces a tax rate, a rule or an item's terms of sale that a store has chosen itself.
+//! Asks before a publication replaces a tax rate, a rule or a value of an item that a store has chosen itself.
 //!
 //! The scope's records do not show those values, so each store's record is resolved with and without the new write.
 
 use std::collections::BTreeMap;
 
 use admin::Question;
-use catalog::{ItemValue, Record, RecordSection, Reference, TaxId};
+use catalog::{Item, ItemValue, Record, RecordField, RecordSection, Reference, Settings, TaxId};
 use i18n::Note;
 use itertools::Itertools;
 use serde_json::Value;
 
-use super::slots::ScopedWrite;
+use super::slots::{ScopedWrite, Slots};
 use super::state::ScopeState;
 use crate::Result;
 
@@ -24,6 +24,8 @@ const TERMS: [&str; 7] = ItemValue::fields([
     "ebt_eligible",
     "attributes",
 ]);
+/// The fields of an item that decide nothing at a register. Any other that a store loses raises a question.
+const HARMLESS_FIELDS: [&str; 3] = ItemValue::fields(["description", "net_quantity", "min_stock"]);
 /// The number of the stores' own records that are examined. Any others get one general question.
 const EXAMINED_MAX: usize = 5000;
 /// The number of kinds of replaced values that get a question of their own.
@@ -41,6 +43,36 @@ fn stated_fields(new: &ScopedWrite) -> Vec<&'static str> {
 
     let stated = fields.iter().filter(|field| new.record.states(field));
     stated.copied().collect()
+}
+
+/// Returns the fields of an item, besides its terms, in which a store loses a value of its own. `before` has its slots
+/// without the new write.
+fn lost_fields(
+    old: &Record,
+    new: &Record,
+    before: &Slots,
+    settings: &Settings,
+    at_ms: u64,
+) -> Vec<RecordField> {
+    let (Record::Item(old_item), Record::Item(new_item)) = (old, new) else {
+        return Vec::new();
+    };
+    let blank = Record::Item(Item::blank(old_item.id.clone(), old_item.price.currency()));
+
+    // A new or merged item has a value for every field, but nobody has chosen the blank ones.
+    let is_own = |field: &str| {
+        before.own_value(field, at_ms).is_some()
+            && before.in_effect(field, settings, at_ms).is_none()
+            && (old.field_value(field) != blank.field_value(field)
+                || before.published.iter().any(|it| it.record.states(field)))
+    };
+    let loses_code = old_item.codes.iter().any(|it| !new_item.codes.contains(it));
+
+    let changed = old.changed_fields(new).into_iter();
+    changed
+        .filter(|field| !TERMS.contains(&&**field) && !HARMLESS_FIELDS.contains(&&**field))
+        .filter(|field| is_own(field) && (*field != Record::CODES || loses_code))
+        .collect()
 }
 
 /// Returns how far a value falls. The question names the largest fall of each kind.
@@ -198,7 +230,10 @@ pub(super) fn review(
     let mut changed = BTreeMap::new();
     for write in writes.iter().filter(|it| it.is_set()) {
         let fields = stated_fields(write);
-        if !fields.is_empty() {
+        let matters = |field: &RecordField| !HARMLESS_FIELDS.contains(&&**field);
+        let is_item = write.key.0 == RecordSection::Items;
+
+        if !fields.is_empty() || (is_item && write.record.fields().iter().any(matters)) {
             changed.insert(&write.key, (write, fields));
         }
     }
@@ -213,6 +248,7 @@ pub(super) fn review(
     };
 
     let mut replaced = BTreeMap::<_, Vec<_>>::new();
+    let mut lost = BTreeMap::<_, Vec<_>>::new();
     let writers = state.writers_of(&changed.keys().copied().collect_vec())?;
     let unexamined = writers.len().saturating_sub(EXAMINED_MAX);
     for (id, keys) in &writers
@@ -246,6 +282,14 @@ pub(super) fn review(
                     .is_some_and(|own| own == old.tax)
             {
                 new.tax.clone_from(&old.tax);
+            }
+
+            slots.published.pop();
+            for field in lost_fields(&old, &new, &slots, settings, at_ms) {
+                let [name, _] = describe(&old, &field, &store);
+                lost.entry(field)
+                    .or_default()
+                    .push((name, store.stores[0].name.clone()));
             }
 
             for field in own {
@@ -289,6 +333,20 @@ pub(super) fn review(
         (unexamined > 0).then(|| i18n::admin::MayReplaceOwnValues { count: unexamined }.note());
 
     let mut notes = Vec::from_iter(found.unique_by(Note::to_string));
+    notes.extend(lost.iter().map(|(field, all)| {
+        let (name, store) = &all[0];
+        let question = i18n::admin::ReplacesOwnField {
+            field: if *field == Record::CODES {
+                "gtin"
+            } else {
+                field
+            },
+            count: all.len(),
+            name,
+            store,
+        };
+        question.note()
+    }));
     if notes.len() > QUESTIONS_MAX {
         let count = notes.split_off(QUESTIONS_MAX).len();
         notes.push(i18n::admin::MoreQuestions { count }.note());
