@@ -259,15 +259,7 @@ impl dyn Reference + '_ {
         let code = barcode
             .filter(ItemCode::is_universal)
             .or_else(|| ItemCode::parse(&recall.item.0).ok());
-        let by_code = || {
-            let code = code.as_ref()?;
-            let holder = self.item_by_code(code)?;
-
-            // Head office names each store's item that it means by a number. A store that joins later has other goods.
-            let is_meant =
-                recall.issuer == RecallIssuer::Store || holder.label_codes().any(|it| it == code);
-            self.current_item(&holder.id).filter(|_| is_meant)
-        };
+        let by_code = || self.current_item(&self.item_by_code(code.as_ref()?)?.id);
 
         let keys = match self.current_item(&recall.item).or_else(by_code) {
             Some(item) => BTreeSet::from_iter(item.recall_keys()),

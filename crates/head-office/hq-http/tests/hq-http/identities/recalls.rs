@@ -394,32 +394,3 @@ async fn a_chains_item_that_replaces_recalled_goods_is_stopped_or_questioned() {
         .await;
     }
 }
-
-#[tokio::test]
-async fn a_recall_by_number_spares_other_goods_of_a_store_that_joins_later() {
-    for number in ["7", "1008", "9010001"] {
-        with_chain(1, async |run| {
-            let file = |name| format!("item_id,description,price\n{number},{name},3.00");
-            run.shops[0].import(&file("Thing 4"), run.now_ms);
-            run.shops[1].import(&file("Thing 5"), run.now_ms);
-
-            run.shops[0].enroll(&run.hq, run.now_ms).await;
-            run.shops[0].sync(&run.hq, run.now_ms).await;
-            run.publish(format!("item_id,recalled_lots,reason\n{number},*,glass"))
-                .await;
-
-            run.now_ms += 60_000;
-            run.shops[1].enroll(&run.hq, run.now_ms).await;
-            for shop in &mut run.shops[..2] {
-                shop.sync(&run.hq, run.now_ms).await;
-            }
-
-            let recalls = |shop: &Shop| {
-                let store: &dyn Reference = &shop.view();
-                store.recalls_of(&shop.scan(number).unwrap()).count()
-            };
-            assert_eq!([0, 1].map(|it| recalls(&run.shops[it])), [1, 0], "{number}");
-        })
-        .await;
-    }
-}
