@@ -31,6 +31,8 @@ pub struct JoinReview {
     /// The store's items and the chain's that share a barcode, but stay two items.
     kept_apart: Vec<(Item, Item)>,
     added_items: usize,
+    /// The store's items that the chain has recalled, each with the reason.
+    recalled: Vec<String>,
     /// An item for each tax whose rate head office has not chosen, or that the store would lack.
     unsettled_taxes: Vec<Note>,
     /// An item for each category in which the store's own items lack the chain's defaults.
@@ -370,6 +372,11 @@ impl JoinReview {
                     _ => self.promotions.push(chains.name()),
                 }
             }
+            (_, Record::Recall(recall)) if !recall.is_lifted() => {
+                let own = store.item(&recall.item);
+                self.recalled
+                    .extend(own.map(|it| format!("{} ({})", it.description, recall.reason)));
+            }
             (Some(own @ Record::Settings(_)), chains) => {
                 let fields = own.changed_fields(&chains);
                 let names = fields
@@ -455,6 +462,10 @@ impl JoinReview {
         notes.extend(self.unmet_defaults.iter().take(NAMES_MAX).cloned());
         notes.extend(self.unsettled_taxes.iter().take(NAMES_MAX).cloned());
 
+        if !self.recalled.is_empty() {
+            let (count, names) = (self.recalled.len(), list(&self.recalled));
+            notes.push(enroll::ItemsRecalled { count, names }.note());
+        }
         if !self.namesakes.is_empty() {
             notes.push(
                 enroll::CodesKept {

@@ -394,3 +394,32 @@ async fn a_chains_item_that_replaces_recalled_goods_is_stopped_or_questioned() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_store_that_joins_is_told_which_of_its_items_a_recall_stops() {
+    for named in ["1008", BARCODES[0]] {
+        with_chain(1, async |run| {
+            let file = format!(
+                "item_id,description,price,gtin\n1008,Thing 0,3.00,{}",
+                BARCODES[0]
+            );
+            run.shops[0].enroll(&run.hq, run.now_ms).await;
+            run.publish(format!("item_id,recalled_lots,reason\n{named},*,glass"))
+                .await;
+            run.now_ms += 60_000;
+
+            let shop = &mut run.shops[1];
+            shop.import(&file, run.now_ms);
+            shop.enroll(&run.hq, run.now_ms).await;
+
+            let (_, first) = shop.next_publication(&run.hq, run.now_ms).await.unwrap();
+            let review = lane::JoinReview::new(&first, &shop.view(), run.now_ms).unwrap();
+            let told = review.differences().iter().join(" ");
+            assert!(
+                told.contains("1, namely Thing 0 (glass)"),
+                "{named}: {told}"
+            );
+        })
+        .await;
+    }
+}
