@@ -11,10 +11,10 @@ use i18n::Note;
 use itertools::Itertools;
 
 use super::{NAMES_MAX, distinct, list, new_items};
-use crate::Result;
 use crate::publishing::opening::COMPARED_STORES_MAX;
 use crate::publishing::slots::published_recall;
 use crate::publishing::state::{LOOKUPS_MAX, ScopeState};
+use crate::{PublishScope, Result};
 
 /// The fields besides the price that decide what a customer pays, and who may buy.
 const TERMS: [&str; 5] = ItemValue::fields(["tax", "age_min", "deposit", "linked", "kit"]);
@@ -619,8 +619,38 @@ pub(super) fn review_passed_barcodes(items: &[&Item], state: &ScopeState<'_>) ->
     let pairs = passed.values().cloned().collect_vec();
     let mut notes = describe_passed(&pairs, state);
 
-    let created = state.holders_in_stores(gained.iter().map(|(code, _)| ItemCode::clone(code)))?;
     let is_reviewed = |id: &ItemId| passed.contains_key(&(RecordSection::Items, id.0.clone()));
+    notes.extend(review_local_holders(gained, &holders, &is_reviewed, state)?);
+
+    for (store, keys) in state.stores_with_own_versions(&passed.keys().collect_vec(), &TERMS)? {
+        let own = state.of_store(store)?;
+        if keys.len() > LOOKUPS_MAX {
+            own.load_catalog();
+        }
+
+        let local = keys.iter().filter_map(|key| {
+            let (chains, new) = passed.get(key)?;
+            let mut old = own.item(&chains.id)?;
+            let [terms, usual] = [&old, chains].map(|it| admin::describe_sale_terms(it, &own));
+
+            old.description = format!("{} ({})", old.description, own.stores[0].name);
+            (terms != usual && !state.is_one_store()).then(|| (old, new.clone()))
+        });
+        notes.extend(admin::review_successors(&local.collect_vec(), &own));
+        own.check()?;
+    }
+    Ok(distinct(notes).collect())
+}
+
+/// Asks about the `gained` barcodes that sell another item in only some stores. `holders` has the items that were ever
+/// published or shipped with each.
+fn review_local_holders(
+    mut gained: Vec<(&ItemCode, &Item)>,
+    holders: &BTreeMap<ItemCode, Vec<ItemId>>,
+    is_reviewed: &dyn Fn(&ItemId) -> bool,
+    state: &ScopeState<'_>,
+) -> Result<Vec<Note>> {
+    let created = state.holders_in_stores(gained.iter().map(|(code, _)| ItemCode::clone(code)))?;
     let tagged = created.values().flatten().filter(|id| id.is_from_a_store());
     let own = state.in_stores(tagged.map(|id| (RecordSection::Items, id.0.clone())))?;
 
@@ -642,13 +672,51 @@ pub(super) fn review_passed_barcodes(items: &[&Item], state: &ScopeState<'_>) ->
             .any(|id| *id != new.id && !is_reviewed(id))
     });
 
-    for store in state.stores.iter().filter(|_| !gained.is_empty()) {
+    // Only a store that has written one of those items, or was sent it, can differ from the scope.
+    let key = |id: &ItemId| (RecordSection::Items, id.0.clone());
+    let keys_in = |all: &BTreeMap<ItemCode, Vec<ItemId>>, code: &ItemCode| {
+        Vec::from_iter(all.get(code).into_iter().flatten().map(key))
+    };
+    let saved = BTreeSet::from_iter(gained.iter().flat_map(|(code, _)| keys_in(&created, code)));
+    let sent = Vec::from_iter(gained.iter().flat_map(|(code, _)| keys_in(holders, code)));
+
+    let writers = state.writers_of(&saved.iter().collect_vec())?;
+    let standing = state.published_anywhere(&sent)?;
+
+    let mut places = BTreeMap::<_, BTreeSet<_>>::new();
+    let writers = writers
+        .into_iter()
+        .map(|(store, (_, id))| (id, store))
+        .into_group_map();
+    for (place, (code, _)) in gained.iter().enumerate() {
+        let stores = keys_in(&created, code)
+            .into_iter()
+            .filter_map(|(_, id)| writers.get(&id));
+        let writes = keys_in(holders, code)
+            .into_iter()
+            .filter_map(|key| standing.get(&key));
+
+        let own = stores.flatten().map(|store| PublishScope::Store(*store));
+        for scope in own.chain(writes.flatten().map(|it| it.scope.clone())) {
+            places.entry(scope).or_default().insert(place);
+        }
+    }
+
+    let mut notes = Vec::new();
+    for store in &state.stores {
+        let scopes = store.scopes();
+        let here = BTreeSet::from_iter(scopes.iter().filter_map(|it| places.get(it)).flatten());
+        if here.is_empty() {
+            continue;
+        }
+
         let home = state.of_store(store.store)?;
-        if gained.len() > LOOKUPS_MAX {
+        if here.len() > LOOKUPS_MAX {
             home.load_catalog();
         }
 
-        let local = gained.iter().filter_map(|&(code, new)| {
+        let local = here.into_iter().filter_map(|&place| {
+            let (code, new) = gained[place];
             let mut old = displaced_item(code, new, &home).filter(|it| !is_reviewed(&it.id))?;
             old.description = format!("{} ({})", old.description, store.name);
             Some((old, new.clone()))
@@ -656,23 +724,5 @@ pub(super) fn review_passed_barcodes(items: &[&Item], state: &ScopeState<'_>) ->
         notes.extend(describe_passed(&local.collect_vec(), &home));
         home.check()?;
     }
-
-    for (store, keys) in state.stores_with_own_versions(&passed.keys().collect_vec(), &TERMS)? {
-        let own = state.of_store(store)?;
-        if keys.len() > LOOKUPS_MAX {
-            own.load_catalog();
-        }
-
-        let local = keys.iter().filter_map(|key| {
-            let (chains, new) = passed.get(key)?;
-            let mut old = own.item(&chains.id)?;
-            let [terms, usual] = [&old, chains].map(|it| admin::describe_sale_terms(it, &own));
-
-            old.description = format!("{} ({})", old.description, own.stores[0].name);
-            (terms != usual && !state.is_one_store()).then(|| (old, new.clone()))
-        });
-        notes.extend(admin::review_successors(&local.collect_vec(), &own));
-        own.check()?;
-    }
-    Ok(distinct(notes).collect())
+    Ok(notes)
 }
