@@ -48,6 +48,8 @@ pub(super) struct ScopeState<'a> {
     complete: RefCell<BTreeSet<RecordSection>>,
     codes: OnceCell<BTreeMap<ItemCode, ItemId>>,
     published: RefCell<BTreeMap<RecordKey, bool>>,
+    /// The scopes that have one of the stores.
+    reaching: OnceCell<BTreeSet<PublishScope>>,
     /// The first failure of a lookup that cannot return one.
     failure: OnceCell<HqError>,
 }
@@ -149,6 +151,7 @@ impl<'a> ScopeState<'a> {
             complete: RefCell::default(),
             codes: OnceCell::new(),
             published: RefCell::default(),
+            reaching: OnceCell::new(),
             failure: OnceCell::new(),
         };
 
@@ -539,8 +542,10 @@ impl<'a> ScopeState<'a> {
 
     /// Returns whether a write to `scope` reaches one of the stores.
     pub fn is_reached_by(&self, scope: &PublishScope) -> bool {
-        self.lineage.contains(&scope.to_string())
-            || self.stores.iter().any(|it| it.scopes().contains(scope))
+        let reaching = self
+            .reaching
+            .get_or_init(|| self.stores.iter().flat_map(ScopeStore::scopes).collect());
+        reaching.contains(scope) || self.lineage.contains(&scope.to_string())
     }
 
     /// Returns each version of these items that head office has created for, or sent to, stores that are not all of
@@ -549,11 +554,20 @@ impl<'a> ScopeState<'a> {
         &self,
         ids: impl Iterator<Item = ItemId>,
     ) -> Result<Vec<(PublishScope, Item)>> {
-        let ids = ids.filter(|id| !id.is_from_a_store() && !self.is_chains_item(id));
+        let ids = ids.filter(|id| !id.is_from_a_store());
         let keys = Vec::from_iter(ids.map(|id| indexable_key((RecordSection::Items, id.0))));
 
         let mut found = Vec::new();
         for writes in slots::standing(self.tx, &keys)?.values() {
+            let is_for_all = |it: &ScopedWrite| {
+                it.is_set()
+                    && it.record.states("description")
+                    && self.lineage.contains(&it.scope.to_string())
+            };
+            if writes.iter().any(is_for_all) {
+                continue;
+            }
+
             let scopes = writes.iter().filter(|it| it.creates()).map(|it| &it.scope);
 
             for scope in scopes.dedup() {
