@@ -124,16 +124,37 @@ fn recalled_successors<'c>(
         }
     }
 
+    // The same goods share a number or a code.
+    let labels = |item: &Item| {
+        let codes = item.codes.iter().cloned();
+        Vec::from_iter(codes.chain([ItemCode::internal(item.id.number())]))
+    };
+    let mut by_label = BTreeMap::<_, Vec<&Item>>::new();
+    for item in items {
+        for label in labels(item) {
+            by_label.entry(label).or_default().push(item);
+        }
+    }
+
     let mut found = Vec::new();
     for own in items_in_stores(by_item.keys().cloned(), state)? {
         let Some(recall) = by_item.get(&own.id).and_then(published_recall) else {
             continue;
         };
 
-        let successors = items
-            .iter()
-            .filter(|new| new.id != own.id && new.is_same_goods(&own));
-        found.extend(successors.map(|new| (*new, recall.clone())));
+        let is_covered = |new: &Item| {
+            let shared = new.codes.iter().filter(|it| own.codes.contains(it));
+            let mut keys = shared.filter_map(ItemCode::recall_key);
+            keys.any(|key| by_item.get(&key).and_then(published_recall).is_some())
+        };
+        let candidates = labels(&own)
+            .into_iter()
+            .filter_map(|label| by_label.get(&label));
+        for new in candidates.flatten().unique_by(|it| &it.id) {
+            if new.id != own.id && new.is_same_goods(&own) && !is_covered(new) {
+                found.push((*new, recall.clone()));
+            }
+        }
     }
     Ok(found)
 }
