@@ -348,3 +348,53 @@ async fn a_dismissal_names_a_second_record_that_a_region_was_given() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_move_names_the_item_whose_barcode_a_pilot_takes() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.shops[1].import(
+            &format!("{HEADER}\n5,Thing 0,11.00,{}", BARCODES[0]),
+            run.now_ms,
+        );
+        run.move_to_the_west(0).await;
+        run.send_file(west(), &pilot("12.00")).await;
+
+        let store = run.shops[1].id();
+        let questions = run.hq.review_move(store, "West", run.now_ms).await.unwrap();
+
+        let asked = format!("{questions:?}");
+        assert!(asked.contains("Thing 0 11.00"), "{asked}");
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn new_terms_for_a_linked_item_name_the_stores_that_got_it_with_an_adoption() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        run.move_to_the_west(1).await;
+
+        let home = run.shops[0].id();
+        let crate_row = "item_id,description,price\n71,Thing 8,0.10";
+        run.send_file(PublishScope::Store(home), crate_row).await;
+        let drink_row = "item_id,description,price,linked\n70,Thing 7,2.00,71~";
+        run.shops[0].import(drink_row, run.now_ms);
+        run.sync_all().await;
+
+        let key = (RecordSection::Items, run.shops[0].scan("70").unwrap().id.0);
+        let writes = run.hq.adoption(home, key, west(), run.now_ms).await;
+        let mut request = PublishRequest::new("Ada", Vec::new());
+        request.scopes = vec![west()];
+        request.change.command = AdminCommand::Import(writes.unwrap());
+        run.submit(request).await.unwrap();
+        run.sync_all().await;
+
+        let outcome = run
+            .send_file(PublishScope::Store(home), "item_id,age_min\n71,21")
+            .await;
+        let asked = outcome.preview.questions.join(" ");
+        assert!(asked.contains("shipped to other stores"), "{asked}");
+    })
+    .await;
+}
