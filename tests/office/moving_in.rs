@@ -249,6 +249,10 @@ fn an_owner_moves_in_and_joins_a_chain() {
         lane.complete_sale("scan LS-S / cash").await;
     });
 
+    upload(&browser, "items", "item_id,min_stock\nGIN,2\n");
+    browser.click("Import these changes").expect("1 changed");
+    let undo = browser.read("document.querySelector('#toasts form').action");
+
     let chain = block_on(start_office(1, true));
     browser.open(&hq_link(&chain));
     upload(
@@ -276,6 +280,7 @@ fn an_owner_moves_in_and_joins_a_chain() {
     block_on(expect_price(lane, "LS-M", Some(4500)));
     browser.open(&lane_link(lane));
     expect_stock(&browser, "500", 6);
+    assert_contains!(browser.post(&undo, &[]).1, "has been merged into");
 
     block_on(lane.complete_sale("scan LS-S / cash"));
     browser.expect_at("/reports?by=item", "Linen shirt, S 2");

@@ -167,7 +167,14 @@ fn transfer(browser: &Browser, from: &Lane, to: &Lane) {
     browser.open(&lane_link(to));
     browser.expect_at("/stock/transfers", "In transit");
     browser.click("css:td button");
-    add_line(browser, "K1", "4");
+    browser.enter("code", "K1");
+    browser.fill("quantity", "4005");
+    browser
+        .click("Add to list")
+        .expect("Zinc Kettle changes by 4");
+    browser.click("Go back");
+    browser.fill("quantity", "4");
+    browser.click("Add to list").expect("Added 4 ×");
     browser
         .click("Add to stock")
         .expect("No transfers are open.");
