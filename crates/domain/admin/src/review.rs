@@ -615,9 +615,17 @@ fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
 }
 
 /// Gives the chain's item the terms that it will have in the store whose item is merged into it. The store keeps those
-/// that the chain does not state.
-pub fn keep_unstated_terms(own: &Item, chains: &mut Item, is_stated: &dyn Fn(&str) -> bool) {
+/// that the chain does not state. `item_of` looks up a linked item of either side.
+pub fn keep_unstated_terms(
+    own: &Item,
+    chains: &mut Item,
+    is_stated: &dyn Fn(&str) -> bool,
+    item_of: &dyn Fn(&ItemId) -> Option<Item>,
+) {
     let [tax, age, deposit, linked] = ItemValue::fields(["tax", "age_min", "deposit", "linked"]);
+
+    let mut own = own.clone();
+    own.yield_deposit_to(chains, item_of);
 
     if !is_stated(tax) {
         chains.tax.clone_from(&own.tax);

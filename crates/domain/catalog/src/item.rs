@@ -297,6 +297,28 @@ impl Item {
         self.codes.iter().any(is_barcode)
     }
 
+    /// Returns whether one of the linked items is a deposit. `find` looks them up.
+    pub fn links_deposit(&self, find: &dyn Fn(&ItemId) -> Option<Item>) -> bool {
+        let mut linked = self.selling.linked.iter().filter_map(find);
+        linked.any(|it| it.selling.is_deposit)
+    }
+
+    /// Gives up this item's deposit if its `successor` charges one in the other way: as an amount instead of a linked item,
+    /// or the reverse. The goods would otherwise keep the one and gain the other.
+    pub fn yield_deposit_to(&mut self, successor: &Item, find: &dyn Fn(&ItemId) -> Option<Item>) {
+        let ways = |it: &Item| (it.deposit.is_some(), it.links_deposit(find));
+
+        match (ways(self), ways(successor)) {
+            ((true, false), (false, true)) => self.deposit = None,
+            ((false, true), (true, false)) => {
+                let is_deposit = |id: &ItemId| find(id).is_some_and(|it| it.selling.is_deposit);
+                self.selling.linked.retain(|id| !is_deposit(id));
+                self.deposit = successor.deposit;
+            }
+            _ => {}
+        }
+    }
+
     /// Returns the product of which this item is a variant.
     pub fn product(&self) -> Option<&crate::ProductId> {
         self.selling.variant.as_ref().map(|it| &it.product)

@@ -45,10 +45,14 @@ impl StoreView<'_> {
             .filter(|it| stands_for_own(&it.id));
         ranked.extend(earlier.iter().map(|it| (rank(it), it.clone())));
 
-        match (self.with_strictest_terms(&ranked), earlier) {
-            (Some(item), Some(earlier)) => self.added_terms(earlier, item),
-            (Some(item), None) => self.fallback(item).map(Some),
-            (None, _) => Ok(None),
+        let Some(mut item) = self.with_strictest_terms(&ranked) else {
+            return Ok(None);
+        };
+        item.yield_deposit_to(chains, &|id| self.item(id));
+
+        match earlier {
+            Some(earlier) => self.added_terms(earlier, item),
+            None => self.fallback(item).map(Some),
         }
     }
 
@@ -93,10 +97,7 @@ impl StoreView<'_> {
         item.tax.clone_from(&highest.tax);
 
         // A deposit is charged either as an amount or as a linked item.
-        let links_deposit = |of: &Item| {
-            let mut linked = of.selling.linked.iter().filter_map(|id| self.item(id));
-            linked.any(|it| it.selling.is_deposit)
-        };
+        let links_deposit = |of: &Item| of.links_deposit(&|id| self.item(id));
         for peer in peers {
             if item.deposit.is_none() && !links_deposit(&item) {
                 item.deposit = peer.deposit;

@@ -5,6 +5,7 @@
 //! to change the number of sequences, and `LANEMESH_SEED` to choose the first.
 
 mod dependents;
+mod deposits;
 mod examples;
 mod kept_values;
 mod overrides;

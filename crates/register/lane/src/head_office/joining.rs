@@ -230,7 +230,7 @@ impl JoinReview {
         let lacking = admin::terms_only_in_store(&sold.collect_vec(), &item_of);
         for (own, chains) in &mut review.duplicates {
             let id = chains.id.clone();
-            admin::keep_unstated_terms(own, chains, &|field| is_stated(&id, field));
+            admin::keep_unstated_terms(own, chains, &|field| is_stated(&id, field), &item_of);
         }
 
         let published_tax = |id: &TaxId| {

@@ -162,7 +162,7 @@ pub(super) fn review_merges(
         {
             chains.tax = charged;
         }
-        admin::keep_unstated_terms(own, chains, &is_stated);
+        admin::keep_unstated_terms(own, chains, &is_stated, &item_of);
     }
 
     let name = |it: &Item| format!("{} ({})", it.description, it.exact_price());
