@@ -201,6 +201,11 @@ pub trait Reference {
         None
     }
 
+    /// Returns the items that were merged into this one, directly or not. The default is for data without merges.
+    fn merged_items(&self, _into: &ItemId) -> Vec<ItemId> {
+        Vec::new()
+    }
+
     fn tax(&self, id: &TaxId) -> Option<TaxCategory>;
     fn employee(&self, id: &EmployeeId) -> Option<Employee>;
     /// Returns the employees who can sign in with a number. Stores that have joined a chain may have several.

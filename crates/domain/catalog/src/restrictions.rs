@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::dates::{LEAP_YEAR, is_date};
-use crate::{Attributes, DepartmentId, Item, ItemId};
+use crate::{Attributes, DepartmentId, Item, ItemId, Reference};
 
 /// Selects the items that match any of these criteria.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -33,6 +33,26 @@ fn deserialize_department_ids<'de, D: Deserializer<'de>>(
 impl ItemFilter {
     pub fn matches_item(&self, item: &Item) -> bool {
         self.matches(&item.id, &item.department, &item.selling.attributes)
+    }
+
+    /// Like [`ItemFilter::matches_item`], but follows merges.
+    pub fn covers(&self, item: &Item, reference: &dyn Reference) -> bool {
+        self.matches_item(item) || self.names_goods(&item.id, reference)
+    }
+
+    /// Returns whether the filter lists an item's goods under any id that they have had. Head office may publish a rule for an
+    /// item that a store has merged, and a sale may have begun before the merge.
+    pub fn names_goods(&self, item: &ItemId, reference: &dyn Reference) -> bool {
+        if self.items.is_empty() {
+            return false;
+        }
+
+        let current = reference.current_id(item);
+        let merged = reference.merged_items(&current);
+        merged
+            .iter()
+            .chain([&current])
+            .any(|id| self.items.contains(id))
     }
 
     pub fn matches(

@@ -14,11 +14,10 @@ use serde::{Deserialize, Serialize};
 use crate::{BusinessDay, Line, LocalTime, PurchaseHistory, TaxRules};
 
 impl Line {
-    /// Returns whether a rule covers this line. It may name the item that the line's has been merged into since.
+    /// Returns whether a rule covers this line, whichever id it has for the goods.
     pub fn matches_filter(&self, filter: &ItemFilter, reference: &dyn Reference) -> bool {
-        let matches = |id: &ItemId| filter.matches(id, &self.department, &self.detail.attributes);
-        matches(&self.item)
-            || (!filter.items.is_empty() && matches(&reference.current_id(&self.item)))
+        filter.matches(&self.item, &self.department, &self.detail.attributes)
+            || filter.names_goods(&self.item, reference)
     }
 
     pub fn kit_components(&self, reference: &dyn Reference) -> impl Iterator<Item = Item> {

@@ -3,12 +3,15 @@
 //! A merge moves only stock. Whatever else is recorded under an item's id stays there, because a lane that has not seen
 //! the merge can still add to it, and because the merge can be taken back. Readers add up all of an item's ids instead.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{ConflictRule, Item, ItemId, ItemValue, Record, Reference};
+use catalog::{ConflictRule, Item, ItemId, ItemValue, Record, RecordId, Reference};
 
 use crate::log::apply::Rules;
 use crate::{Result, StoreView, Table};
+
+/// The key of the merged items that head office has created. There are few: they came with a shipment, or were withdrawn.
+const MERGED_CHAIN_ITEMS_KEY: &[u8] = b"merged-chain-items";
 
 /// Returns the key of the items that an item has replaced directly.
 fn key(item: &ItemId) -> Vec<u8> {
@@ -43,6 +46,23 @@ impl StoreView<'_> {
         Ok(writer.map_or(0, |it| it.revision().ms))
     }
 
+    /// Returns the current id of each merged item that a promotion file may name. A merge rewrites the store's
+    /// promotions, but it cannot rewrite those that head office has published.
+    pub fn merges_concerning(&self, promotions: &str) -> Result<BTreeMap<ItemId, ItemId>> {
+        let mut named: BTreeSet<ItemId> =
+            self.row_or_default(Table::Book, MERGED_CHAIN_ITEMS_KEY)?;
+
+        // TOML requires quotes around a store's id. Looking for those is much faster than parsing the file.
+        let quoted = promotions.split(['"', '\'']).map(ItemId::from);
+        named.extend(quoted.filter(ItemId::is_from_a_store));
+
+        let merges = named.into_iter().filter_map(|old| {
+            let new = self.current_id(&old);
+            (new != old).then_some((old, new))
+        });
+        Ok(merges.collect())
+    }
+
     /// Returns the id under which some goods are sold now.
     pub fn current_id(&self, item: &ItemId) -> ItemId {
         (self as &dyn Reference).current_id(item)
@@ -57,14 +77,22 @@ impl Rules<'_> {
         }
 
         for target in old.into_iter().chain(new.replacement()) {
-            let mut merged: BTreeSet<ItemId> = self.row_or_default(Table::Book, key(target))?;
-            if Some(target) == old {
-                merged.remove(&new.id);
-            } else {
-                merged.insert(new.id.clone());
-            }
-            self.put_or_remove_row(Table::Book, key(target), &merged, !merged.is_empty())?;
+            self.list_item(&key(target), &new.id, Some(target) != old)?;
+        }
+        if !new.id.is_from_a_store() {
+            self.list_item(MERGED_CHAIN_ITEMS_KEY, &new.id, new.replacement().is_some())?;
         }
         Ok(())
+    }
+
+    fn list_item(&mut self, key: &[u8], item: &ItemId, is_listed: bool) -> Result<()> {
+        let mut items: BTreeSet<ItemId> = self.row_or_default(Table::Book, key)?;
+        if is_listed {
+            items.insert(item.clone());
+        } else {
+            items.remove(item);
+        }
+
+        self.put_or_remove_row(Table::Book, key, &items, !items.is_empty())
     }
 }

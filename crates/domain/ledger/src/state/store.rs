@@ -448,6 +448,11 @@ impl Reference for StoreView<'_> {
         })
     }
 
+    fn merged_items(&self, into: &ItemId) -> Vec<ItemId> {
+        let ids = self.defer_error(self.with_former_ids(into));
+        ids.into_iter().flatten().skip(1).collect()
+    }
+
     fn other_stores_item(&self, number: &str) -> Option<ItemId> {
         self.defer_error(self.first_foreign_item(number))?
     }

@@ -11,7 +11,11 @@ use crate::{Context, Result};
 const PAYMENT_GRACE_MS: u64 = 10 * 60 * 1000;
 
 pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result {
-    check_not_banned(&item.description, |filter| filter.matches_item(item), ctx)
+    check_not_banned(
+        &item.description,
+        |filter| filter.covers(item, ctx.reference),
+        ctx,
+    )
 }
 
 pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result {

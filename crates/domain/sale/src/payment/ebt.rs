@@ -35,7 +35,7 @@ pub(crate) fn allows(
 ) -> bool {
     let is_excluded = |goods: &ItemFilter| {
         let mut parts = line.kit_components(reference);
-        line.matches_filter(goods, reference) || parts.any(|part| goods.matches_item(&part))
+        line.matches_filter(goods, reference) || parts.any(|part| goods.covers(&part, reference))
     };
 
     // What an item says about EBT counts before the goods that the rule lists.

@@ -1,9 +1,9 @@
 //! Caches compiled promotion books by price book version. Each cart keeps using the version it started with.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::{BookVersion, ItemId, PromotionRecord, RecordId, Reference, Relink};
+use catalog::{BookVersion, ItemId, PromotionRecord, Reference, Relink};
 use ledger::{StoreView, TableError};
 use model::{LocalTime, Register};
 use promotions::{CompiledBook, PromotionFile};
@@ -14,8 +14,14 @@ use super::queries::LaneQueries;
 /// The maximum number of compiled books to cache. An older book is recompiled if a cart needs it.
 const CACHED_BOOKS_MAX: usize = 4;
 
-/// The promotion file, if any, and the currency that a book was compiled for.
-type PromotionSource = (Option<String>, money::Currency);
+/// Everything that a book is compiled from.
+#[derive(PartialEq)]
+struct PromotionSource {
+    file: Option<String>,
+    /// The current id of each merged item that the file may name.
+    merges: BTreeMap<ItemId, ItemId>,
+    currency: money::Currency,
+}
 
 /// The promotion books that open carts need.
 #[derive(Default)]
@@ -70,15 +76,21 @@ impl BookCache {
         if let Some((_, book)) = self.compiled.get(&key) {
             return Ok(book.clone());
         }
-        let text = store.promotions_at(version)?;
-        let source = (
-            text.map(|it| follow_merges(it, store)),
-            store.settings().currency,
-        );
+
+        let file = store.promotions_at(version)?;
+        let source = PromotionSource {
+            merges: match &file {
+                Some(text) => store.merges_concerning(text)?,
+                None => BTreeMap::new(),
+            },
+            file,
+            currency: store.settings().currency,
+        };
+
         let same = self.compiled.values().find(|(known, _)| *known == source);
         let book = match same {
             Some((_, book)) => book.clone(),
-            None => Arc::new(compile(source.0.as_deref(), store)),
+            None => Arc::new(compile(&source)),
         };
         if self.compiled.len() >= CACHED_BOOKS_MAX {
             self.compiled.pop_first();
@@ -88,31 +100,32 @@ impl BookCache {
     }
 }
 
-/// Points a promotion file at the items into which the store's own have been merged. A merge rewrites the store's
-/// promotions, but it cannot rewrite those that head office has published for the store.
-fn follow_merges(text: String, store: &dyn Reference) -> String {
-    // TOML requires quotes around a store's id. Looking for those is much faster than parsing the file.
-    let quoted = text.split(['"', '\'']).map(ItemId::from);
-    let named = BTreeSet::from_iter(quoted.filter(ItemId::is_from_a_store));
-    if named.iter().all(|id| store.current_id(id) == *id) {
-        return text;
+/// Points a promotion file at the items into which those that it names have been merged.
+fn follow_merges(text: &str, merges: &BTreeMap<ItemId, ItemId>) -> String {
+    if merges.is_empty() {
+        return text.to_owned();
     }
 
     let relink = Relink {
-        item: &|id| store.current_id(id),
+        item: &|id| merges.get(id).unwrap_or(id).clone(),
         product: &Clone::clone,
         department: &Clone::clone,
         customer: &Clone::clone,
     };
-    let mut relinked = PromotionRecord::new("", &text);
+    let mut relinked = PromotionRecord::new("", text);
     relink.promotion(&mut relinked);
     relinked.text
 }
 
-fn compile(text: Option<&str>, store: &StoreView<'_>) -> CompiledBook {
+fn compile(source: &PromotionSource) -> CompiledBook {
     // Even without promotions, a book needs the currency to apply manual discounts.
-    let compile = |file: PromotionFile| CompiledBook::compile(&file, store.settings().currency);
-    match text.map(|text| PromotionFile::parse(text).and_then(compile)) {
+    let compile = |file: PromotionFile| CompiledBook::compile(&file, source.currency);
+    let text = source
+        .file
+        .as_ref()
+        .map(|it| follow_merges(it, &source.merges));
+
+    match text.map(|text| PromotionFile::parse(&text).and_then(compile)) {
         Some(Ok(book)) => return book,
         Some(Err(problems)) => tracing::error!(?problems, "the store's promotions cannot be used"),
         None => {}
@@ -123,51 +136,13 @@ fn compile(text: Option<&str>, store: &StoreView<'_>) -> CompiledBook {
 
 #[cfg(test)]
 mod tests {
-    use catalog::{
-        Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, Settings, TaxCategory,
-        TaxId,
-    };
-
     use super::*;
 
     const MERGED: &str = "7~bcdfghjkl";
 
-    /// A store that has merged one of its items into the chain's item 80.
-    struct Store;
-
-    impl Reference for Store {
-        fn item(&self, id: &ItemId) -> Option<Item> {
-            let mut item = Item::blank(id.clone(), money::Currency::USD);
-            if id.0 == MERGED {
-                item.archived = true;
-                item.selling.replaced_by = Some("80".into());
-            }
-            Some(item)
-        }
-
-        fn item_by_code(&self, _: &ItemCode) -> Option<Item> {
-            None
-        }
-
-        fn department(&self, _: &DepartmentId) -> Option<Department> {
-            None
-        }
-
-        fn tax(&self, _: &TaxId) -> Option<TaxCategory> {
-            None
-        }
-
-        fn employee(&self, _: &EmployeeId) -> Option<Employee> {
-            None
-        }
-
-        fn settings(&self) -> Arc<Settings> {
-            Arc::default()
-        }
-    }
-
     #[test]
     fn a_promotion_follows_its_item_into_a_merge() {
+        let merges = BTreeMap::from([(MERGED.into(), "80".into())]);
         let file =
             |terms: &str| format!("schema = 1\n[[promotion]]\nid = 'p'\nname = \"Ann's\"\n{terms}");
         let selecting = |id| {
@@ -175,11 +150,23 @@ mod tests {
                 "items = [\"{id}\", '8~bcdfghjkl']\npercent_off = 10"
             ))
         };
-        assert_eq!(follow_merges(selecting(MERGED), &Store), selecting("80"));
+        assert_eq!(follow_merges(&selecting(MERGED), &merges), selecting("80"));
 
         // The chain's item keeps its own price, and the other promotions still follow.
         let prices = format!("prices = {{ '{MERGED}' = '1.00', 80 = '2.00' }}");
         let both = |id| format!("{}\n[[promotion]]\nid = 'q'\n{prices}", selecting(id));
-        assert_eq!(follow_merges(both(MERGED), &Store), both("80"));
+        assert_eq!(follow_merges(&both(MERGED), &merges), both("80"));
+    }
+
+    #[test]
+    fn a_promotion_follows_a_chains_item_whose_number_has_no_quotes() {
+        let merges = BTreeMap::from([("80".into(), MERGED.into())]);
+        let file =
+            |id: &str| format!("[[promotion]]\nitems = [{id}, 81]\nprices = {{ {id} = '1.00' }}");
+
+        assert_eq!(
+            follow_merges(&file("80"), &merges),
+            file(&format!("\"{MERGED}\""))
+        );
     }
 }

@@ -117,7 +117,26 @@ async fn a_shipment_sells_wherever_its_item_was_published() {
             assert!(!sold.archived, "{case:?}");
             assert_eq!(sold.price.minor(), expected_minor, "{case:?}");
             assert_eq!(store.current_id(&"80".into()), sold.id, "{case:?}");
+
+            // Sales bans, tender rules and promotions that name the pilot apply to the shipped goods.
+            let rule = catalog::ItemFilter {
+                items: ["80".into()].into(),
+                ..Default::default()
+            };
+            assert!(rule.covers(&sold, store), "{case:?}");
+
+            let merges = run.shops[1]
+                .view()
+                .merges_concerning("items = [80]")
+                .unwrap();
+            let pilot = ItemId::from("80");
+            assert_eq!(merges.get(&pilot).unwrap_or(&pilot), &sold.id, "{case:?}");
+
             if receiver == Receiver::SameNumber {
+                assert!(
+                    !rule.covers(&run.shops[1].scan("80").unwrap(), store),
+                    "{case:?}"
+                );
                 assert_eq!(thing_of(&run.shops[1].scan("80").unwrap()), 5, "{case:?}");
             }
         })
