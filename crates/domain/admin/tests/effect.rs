@@ -299,7 +299,7 @@ fn restoring_a_merged_item_names_the_terms_that_the_other_keeps() {
         sales: 0,
         running: &[],
     };
-    let notes = admin::review_reversal(&[(Record::Item(merged_item()), restored)], &chain);
+    let notes = admin::review_reversal(&[(Record::Item(merged_item()), restored)], &[], &chain);
     let asked = String::from_iter(notes.iter().map(ToString::to_string));
     assert!(asked.contains(expected) && asked.contains("21+"), "{asked}");
 }

@@ -3,17 +3,24 @@
 //! Nobody sees the values that come back, as they would in a file or a form. Each record is therefore compared before and
 //! after, and any field of an item or an employee that is not known to be harmless raises a question.
 
-use catalog::{Employee, Item, ItemValue, Record, Reference, Settings};
+use std::collections::BTreeMap;
+
+use catalog::{Employee, Item, ItemId, ItemValue, Record, Reference, Settings};
 use i18n::{Note, admin};
 
-use super::{NAMES_MAX, describe_sale_terms, list, review_released_lots, review_separation};
+use super::{NAMES_MAX, list, list_sale_terms, review_released_lots, review_separation};
 
 const HARMLESS_FIELDS: [&str; 3] = ItemValue::fields(["description", Record::PRICE, "brand"]);
 /// The fields that have a question of their own.
 const NAMED_FIELDS: [&str; 4] = ItemValue::fields(["tax", "age_min", "deposit", "linked"]);
 
-/// Reviews records that return to earlier values. Each pair has a record as it is now, and as it will be.
-pub fn review_reversal(pairs: &[(Record, Record)], state: &dyn Reference) -> Vec<Note> {
+/// Reviews records that return to earlier values. Each pair has a record as it is now, and as it will be. `earlier`
+/// describes the linked items that `state` no longer has.
+pub fn review_reversal(
+    pairs: &[(Record, Record)],
+    earlier: &[&Item],
+    state: &dyn Reference,
+) -> Vec<Note> {
     let mut notes = Vec::new();
     let mut edited = Vec::new();
     let mut items = Vec::new();
@@ -65,7 +72,7 @@ pub fn review_reversal(pairs: &[(Record, Record)], state: &dyn Reference) -> Vec
         notes.push(admin::WithdrawalRestoresItems { count, names }.note());
     }
 
-    notes.extend(review_terms(&edited, state));
+    notes.extend(review_terms(&edited, earlier, state));
     notes
 }
 
@@ -88,7 +95,10 @@ fn has_same_access(old: &Employee, new: &Employee) -> bool {
 }
 
 /// Asks about the items that stay on sale, but on other terms.
-fn review_terms(edited: &[(&Item, &Item)], state: &dyn Reference) -> Vec<Note> {
+fn review_terms(edited: &[(&Item, &Item)], earlier: &[&Item], state: &dyn Reference) -> Vec<Note> {
+    let earlier = BTreeMap::from_iter(earlier.iter().map(|it| (&it.id, *it)));
+    let linked_item = |id: &ItemId| state.item(id).or_else(|| earlier.get(id).copied().cloned());
+
     let mut unchecked = Vec::new();
     let mut recharged = Vec::new();
     let mut converted = Vec::new();
@@ -107,7 +117,7 @@ fn review_terms(edited: &[(&Item, &Item)], state: &dyn Reference) -> Vec<Note> {
                 age_min: old.age_min.max(new.age_min),
                 ..new.clone()
             };
-            let describe = |item: &Item| describe_sale_terms(item, state);
+            let describe = |item: &Item| list_sale_terms(item, state.tax(&item.tax), &linked_item);
 
             if describe(old) != describe(&same_age) {
                 recharged.push((name, describe(old), describe(new)));

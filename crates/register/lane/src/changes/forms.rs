@@ -42,7 +42,7 @@ fn review_undo(
         return Ok(Vec::new());
     }
 
-    let mut notes = admin::review_reversal(&pairs, store);
+    let mut notes = admin::review_reversal(&pairs, &[], store);
     notes.extend(inverse.iter().find_map(|it| review_merged(it, store)));
     Ok(notes.into_iter().map(admin::Question).collect())
 }

@@ -80,22 +80,28 @@ impl Review {
 
     /// Fails with any questions about what has become of the records.
     pub fn finish(self, tx: &Tx<'_>) -> Result<()> {
+        let records = self.0.iter().flat_map(|(_, _, before)| before);
+        let items = Vec::from_iter(records.filter_map(|record| match record {
+            Record::Item(item) => Some(item),
+            _ => None,
+        }));
+
         let mut notes = Vec::new();
-        for (scope, at_ms, before) in self.0 {
-            let state = ScopeState::load(tx, &scope, at_ms)?;
+        for (scope, at_ms, before) in &self.0 {
+            let state = ScopeState::load(tx, scope, *at_ms)?;
             if before.len() > LOOKUPS_MAX {
                 state.load_catalog();
             }
 
-            notes.extend(review_items(&before, &state)?);
-            notes.extend(review_staff(&before, &state)?);
+            notes.extend(review_items(before, &state)?);
+            notes.extend(review_staff(before, &state)?);
 
-            let pairs = before.into_iter().filter_map(|old| {
+            let pairs = before.iter().filter_map(|old| {
                 let (section, id) = old.key();
-                Some((old, state.find(section, &id)?))
+                Some((old.clone(), state.find(section, &id)?))
             });
             let pairs = pairs.collect_vec();
-            notes.extend(admin::review_reversal(&pairs, &state));
+            notes.extend(admin::review_reversal(&pairs, &items, &state));
 
             if pairs
                 .iter()
