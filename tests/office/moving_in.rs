@@ -287,3 +287,22 @@ fn an_owner_moves_in_and_joins_a_chain() {
 
     enter_a_missing_tax(&browser, lane, &chain);
 }
+
+#[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+fn a_chain_without_stores_has_the_currency_of_its_country() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let mut chain = block_on(start_office(1, false));
+    block_on(chain.start_hq());
+
+    browser.open(&hq_link(&chain));
+    browser.open("/settings/edit?group=store");
+    browser.fill("Country", "United Kingdom");
+    browser.click("Save").expect("Published");
+
+    upload(&browser, "items", "SKU,Name,Price\n500,London gin,22.00\n");
+    browser.click("Import these changes").expect("Published");
+    browser.expect_at("/items/view?id=500", "£22.00");
+}

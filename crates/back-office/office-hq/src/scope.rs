@@ -70,8 +70,12 @@ pub(crate) fn covers(cx: &Cx, scope: &PublishScope) -> OfficeResult<bool> {
 
 impl ChainOffice {
     /// Returns the settings that determine how amounts, times and tiers are shown. They are those of the first
-    /// store with the most common currency and time zone.
-    fn display_settings(&self, stores: &[ScopeStore]) -> OfficeResult<Settings> {
+    /// store with the most common currency and time zone, or the published ones if the scope has no store yet.
+    fn display_settings(
+        &self,
+        scope: PublishScope,
+        stores: &[ScopeStore],
+    ) -> OfficeResult<Settings> {
         let mut counts = BTreeMap::<_, usize>::new();
         for store in stores {
             *counts.entry(&store.currency).or_default() += usize::from(!store.currency.is_empty());
@@ -83,9 +87,12 @@ impl ChainOffice {
             .rev()
             .max_by_key(|it| (counts[&it.currency], counts[&it.time_zone]))
         else {
-            return Ok(Settings::default());
+            return wait(self.hq.settings_in(scope, now_ms()));
         };
-        let mut own = wait(self.hq.store_settings(store.store, now_ms()))?;
+        let mut own = wait(
+            self.hq
+                .settings_in(PublishScope::Store(store.store), now_ms()),
+        )?;
         own.currency = store.currency.parse().unwrap_or(own.currency);
         own.day_starts_at_hour = own.day_starts_at_hour.min(23);
         if !store.time_zone.is_empty() {
@@ -113,12 +120,15 @@ pub(crate) fn site(
 ) -> OfficeResult<Site> {
     let mut scope = PublishScope::Chain;
     let mut stores = Vec::new();
+    let mut settings = Settings::default();
     if let Some(viewer) = viewer {
         let requested = requested.map_or(Ok(widest(viewer)), str::parse);
         scope = requested.map_err(|_| OfficeError::NotFound)?;
         wait(office.hq.require_scope(&viewer.actor, scope.clone()))?;
         stores = wait(office.hq.stores_in(scope.clone()))?;
+        settings = office.display_settings(scope.clone(), &stores)?;
     }
+
     let (scope, name) = match scope {
         PublishScope::Chain => (ReportScope::Chain, String::new()),
         PublishScope::Region(region) => (ReportScope::Region(region.clone()), region),
@@ -127,7 +137,6 @@ pub(crate) fn site(
             (ReportScope::Store(id), store.name.clone())
         }
     };
-    let settings = office.display_settings(&stores)?;
     let now = office::local_time(&settings.time_zone, now_ms());
 
     let total = stores.len();

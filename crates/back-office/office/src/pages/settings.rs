@@ -5,7 +5,7 @@
 mod schema;
 mod taxes;
 
-use catalog::{Bitmap, Record, SettingGroup as Group, Settings};
+use catalog::{Bitmap, Country, Record, SettingGroup as Group, Settings};
 use devices::PrintKind;
 use itertools::Itertools;
 use maud::{Markup, html};
@@ -306,6 +306,15 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
             },
             Err(_) => cx.reject(name, "settings-invalid"),
         }
+    }
+
+    // A store gets its currency from its country during setup. So does a chain that has no store to follow yet.
+    let has_no_store = cx.site.is_head_office && cx.site.store_count == 0;
+    if has_no_store
+        && settings.country != records.settings.country
+        && let Some(country) = settings.country.and_then(|it| Country::find(it.as_str()))
+    {
+        settings.currency = country.currency;
     }
 
     match cx

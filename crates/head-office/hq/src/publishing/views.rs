@@ -213,10 +213,10 @@ impl HeadOffice {
             .await
     }
 
-    /// Returns the settings that are in effect at a store once it has applied all publications.
-    pub async fn store_settings(&self, store: StoreId, now_ms: u64) -> Result<Settings> {
+    /// Returns the settings that are in effect throughout a scope once its stores have applied all publications.
+    pub async fn settings_in(&self, scope: PublishScope, now_ms: u64) -> Result<Settings> {
         self.read(move |tx| {
-            let state = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
+            let state = ScopeState::load(tx, &scope, now_ms)?;
             Ok(state.settings().as_ref().clone())
         })
         .await
