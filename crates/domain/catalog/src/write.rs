@@ -306,6 +306,21 @@ impl RecordWrite {
         self.states(field) && self.field_value(field) == other.field_value(field)
     }
 
+    /// Returns the currency of the item's price that this writes, if it has one.
+    pub fn currency_of_price(&self) -> Option<Currency> {
+        match self {
+            RecordWrite::Item(_, values) => values.iter().find_map(|value| match value {
+                ItemValue::Price((price, ..)) => Some(price.currency()),
+                _ => None,
+            }),
+            RecordWrite::Whole(record) | RecordWrite::Implied(record) => match &**record {
+                Record::Item(item) => Some(item.price.currency()),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
     /// Returns the currency of the settings that this writes, if any of them is an amount. Settings hold amounts
     /// as minor units, in members whose names end in `_minor`.
     pub fn currency_of_settings(&self) -> Option<Currency> {

@@ -677,6 +677,7 @@ enroll-not-committed = Die Zentrale hat den Code angenommen, aber die anderen Ka
 enroll-items-merged = Artikel, die die Kette mit demselben Barcode oder mit derselben Nummer und Bezeichnung führt: { $count }. Sie werden durch die der Kette ersetzt und behalten ihren Bestand. Davon haben { $prices } einen anderen Preis und { $terms } eine andere Warengruppe, Steuer, Altersgrenze oder ein anderes Pfand.
 enroll-codes-kept = Nummern, die in der Kette für andere Ware stehen: { $count }.
 enroll-items-added = Artikel, die von der Kette hinzukommen: { $count }.
+enroll-records-refused = Artikel und andere Daten der Kette, die diese Filiale nicht verwenden kann und auslässt: { $count }. Bitten Sie die Zentrale, sie zu korrigieren. Der erste Grund: { $reason }
 enroll-items-recalled = Ihre Artikel, die die Zentrale über Barcode oder Nummer zurückgerufen hat und die nicht mehr verkauft werden können: { $count }, nämlich { $names }. Falls einer davon nur dieselbe Nummer hat, bitten Sie die Zentrale, den Rückruf für diese Filiale aufzuheben.
 enroll-tax-kept = Diese Filiale behält ihre Steuer von { $ours }, auch für die Artikel der Kette. Die Kette hat { $theirs }.
 enroll-tax-lacking = { $name } und alle weiteren Artikel mit der Steuer „{ $tax }“ der Kette lassen sich hier erst verkaufen, wenn diese Filiale einen Satz dafür hat. Tragen Sie ihn gleich nach dem Beitritt unter Einstellungen › Steuern ein, oder lassen Sie ihn vorher von der Zentrale veröffentlichen.

@@ -696,6 +696,7 @@ enroll-not-committed = Head office accepted the code, but the other registers di
 enroll-items-merged = Items that the chain has too, with the same barcode, or the same number and name: { $count }. The chain's take their place, with your stock. Of these, { $prices } have another price, and { $terms } another department, tax, minimum age or deposit.
 enroll-codes-kept = Numbers that mean other goods in the chain: { $count }.
 enroll-items-added = Items that the chain adds: { $count }.
+enroll-records-refused = Items and other records of the chain that this store cannot use, and will leave out: { $count }. Ask head office to correct them. The first reason: { $reason }
 enroll-items-recalled = Your items that head office has recalled by their barcode or number, and that can no longer be sold: { $count }, namely { $names }. If one is other goods with the same number, ask head office to lift that recall for this store.
 enroll-tax-kept = This store keeps its tax of { $ours }, also for the chain's items. The chain has { $theirs }.
 enroll-tax-lacking = { $name } and any others with the chain’s tax “{ $tax }” cannot be sold here until this store has a rate for it. Enter one under Settings › Taxes right after joining, or have head office publish one first.

@@ -677,6 +677,7 @@ enroll-not-committed = La central ha aceptado el código, pero las demás cajas 
 enroll-items-merged = Artículos que la cadena también tiene, con el mismo código de barras, o el mismo número y nombre: { $count }. Los de la cadena los sustituyen, con sus existencias. De ellos, { $prices } tienen otro precio y { $terms } otro departamento, impuesto, edad mínima o depósito.
 enroll-codes-kept = Números que designan otros artículos en la cadena: { $count }.
 enroll-items-added = Artículos que añade la cadena: { $count }.
+enroll-records-refused = Artículos y otros datos de la cadena que esta tienda no puede usar y que omitirá: { $count }. Pida a la central que los corrija. El primer motivo: { $reason }
 enroll-items-recalled = Artículos suyos que la central ha retirado por su código de barras o su número y que ya no podrán venderse: { $count }, a saber, { $names }. Si alguno solo comparte el número, pida a la central que levante esa retirada para esta tienda.
 enroll-tax-kept = Esta tienda mantiene su impuesto del { $ours }, también para los artículos de la cadena. La cadena tiene el { $theirs }.
 enroll-tax-lacking = { $name } y los demás artículos con el impuesto «{ $tax }» de la cadena no se podrán vender aquí hasta que esta tienda tenga un tipo para él. Introdúzcalo en Ajustes › Impuestos nada más unirse, o pida antes a la central que lo publique.

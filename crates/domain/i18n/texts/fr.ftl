@@ -677,6 +677,7 @@ enroll-not-committed = Le siège a accepté le code, mais les autres caisses ne 
 enroll-items-merged = Articles que l’enseigne a aussi, avec le même code-barres, ou les mêmes numéro et nom : { $count }. Ceux de l’enseigne les remplacent, avec votre stock. Parmi eux, { $prices } ont un autre prix et { $terms } un autre rayon, une autre taxe, un autre âge minimum ou une autre consigne.
 enroll-codes-kept = Numéros qui désignent d’autres articles dans l’enseigne : { $count }.
 enroll-items-added = Articles que l’enseigne ajoute : { $count }.
+enroll-records-refused = Articles et autres données de la chaîne que ce magasin ne peut pas utiliser et qu’il ignorera : { $count }. Demandez au siège de les corriger. Premier motif : { $reason }
 enroll-items-recalled = Vos articles que le siège a rappelés par leur code-barres ou leur numéro, et qui ne pourront plus être vendus : { $count }, à savoir { $names }. Si l’un d’eux n’a que le numéro en commun, demandez au siège de lever ce rappel pour ce magasin.
 enroll-tax-kept = Ce magasin garde sa taxe de { $ours }, y compris pour les articles de l’enseigne. L’enseigne applique { $theirs }.
 enroll-tax-lacking = { $name } et les autres articles soumis à la taxe « { $tax } » de l’enseigne ne pourront pas être vendus ici tant que ce magasin n’aura pas de taux pour elle. Saisissez-le sous Paramètres › Taxes dès l’adhésion, ou demandez d’abord au siège de le publier.

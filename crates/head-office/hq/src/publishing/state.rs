@@ -247,6 +247,21 @@ impl<'a> ScopeState<'a> {
         slots.resolve(&self.settings, self.now_ms)
     }
 
+    /// Like [`ScopeState::resolve`], but without the writes that all of the stores refuse for their currency. An item
+    /// that they lack for that reason is new to them when it is published again.
+    fn resolve_accepted(&self, mut slots: Slots) -> Option<Record> {
+        slots.published.retain(|write| {
+            let Some(currency) = write.record.currency_of_price() else {
+                return true;
+            };
+
+            let reported = self.stores.iter().map(|it| it.currency.as_str());
+            let mut reported = reported.filter(|code| !code.is_empty()).peekable();
+            reported.peek().is_none() || reported.contains(&currency.code())
+        });
+        self.resolve(&slots)
+    }
+
     pub fn find(&self, section: RecordSection, id: &str) -> Option<Record> {
         if section == RecordSection::Settings {
             return Some(Record::Settings(self.settings.as_ref().clone()));
@@ -257,7 +272,7 @@ impl<'a> ScopeState<'a> {
         if self.complete.borrow().contains(&section) {
             return known.get(&key).cloned().flatten();
         }
-        let load = |key: &RecordKey| self.resolve(&self.or_default(self.slots(key)));
+        let load = |key: &RecordKey| self.resolve_accepted(self.or_default(self.slots(key)));
         known.entry(key).or_insert_with_key(load).clone()
     }
 
@@ -268,7 +283,9 @@ impl<'a> ScopeState<'a> {
                 self.published
                     .borrow_mut()
                     .insert(key.clone(), !slots.published.is_empty());
-                known.entry(key).or_insert_with(|| self.resolve(&slots));
+                known
+                    .entry(key)
+                    .or_insert_with(|| self.resolve_accepted(slots));
             }
         }
 

@@ -203,6 +203,13 @@ fn is_creation(it: &ScopedWrite) -> bool {
     it.key.0 == RecordSection::Items && it.creates() && !matches!(it.scope, PublishScope::Store(_))
 }
 
+/// Returns whether a creation has repeated an `earlier` one in another currency, which its stores had refused.
+fn has_corrected_currency(creation: &ScopedWrite, earlier: &ScopedWrite) -> bool {
+    earlier.scope == creation.scope
+        && earlier.write.origin < creation.write.origin
+        && earlier.record.currency_of_price() != creation.record.currency_of_price()
+}
+
 /// Returns for each creation the publication since which the chain has had the item without a break. That is an earlier
 /// one if it was withdrawn only after the item had been repeated.
 fn first_origins(tx: &Tx<'_>, created: &[&ScopedWrite]) -> Result<Vec<u64>> {
@@ -253,6 +260,7 @@ fn withdraw_later_edits(
             .filter(is_stated);
         others.any(|it| {
             it.creates()
+                && !has_corrected_currency(first, it)
                 && (it.scope == PublishScope::Chain || it.scope == *scope)
                 && (it.write.origin < first.write.origin || covers(&it.record, &first.record))
         })

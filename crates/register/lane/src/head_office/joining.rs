@@ -31,6 +31,8 @@ pub struct JoinReview {
     /// The store's items and the chain's that share a barcode, but stay two items.
     kept_apart: Vec<(Item, Item)>,
     added_items: usize,
+    /// The reason for each of the chain's records that the store cannot use.
+    refusals: Vec<String>,
     /// The store's items that the chain has recalled, each with the reason.
     recalled: Vec<String>,
     /// An item for each tax whose rate head office has not chosen, or that the store would lack.
@@ -161,10 +163,14 @@ impl JoinReview {
         now_ms: u64,
     ) -> Result<JoinReview, TableError> {
         let edits = publication_edits(first, 0, store, now_ms)?;
+        let refusals = Vec::from_iter(edits.iter().flat_map(|edit| edit.skipped.clone()));
         let changes = Vec::from_iter(edits.into_iter().rev().flat_map(|edit| edit.published));
         let records = store.preview_changes(&changes)?.into_iter();
 
-        let mut review = JoinReview::of_empty_chain(store)?;
+        let mut review = JoinReview {
+            refusals,
+            ..JoinReview::of_empty_chain(store)?
+        };
         let mut named_taxes = BTreeMap::new();
         let records = BTreeMap::from_iter(records.map(|it| (it.key(), it)));
         let linked = linked_items(&records);
@@ -428,6 +434,11 @@ impl JoinReview {
     /// the store can sell all of its items.
     pub fn differences(&self) -> Vec<Note> {
         let mut notes = Vec::new();
+        if let Some(reason) = self.refusals.first() {
+            let count = self.refusals.len();
+            notes.push(enroll::RecordsRefused { count, reason }.note());
+        }
+
         if !self.duplicates.is_empty() {
             let count_if = |differs: fn(&Item, &Item) -> bool| {
                 self.duplicates
