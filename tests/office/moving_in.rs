@@ -205,6 +205,21 @@ fn back_up_a_photo(browser: &Browser, store: &Store) {
 }
 
 /// Lets head office publish an item with a tax whose rate it leaves to each store.
+fn report_a_stores_own_item(browser: &Browser, lane: &Lane, chain: &Store) {
+    upload(
+        browser,
+        "items",
+        "SKU,Name,Price,Brand,Department\nHAT,Straw hat,30.00,Alder,Millinery\n",
+    );
+    browser.click("Import these changes").expect("1 new");
+    block_on(expect_price(lane, "HAT", Some(3000)));
+    block_on(lane.complete_sale("scan HAT / cash"));
+
+    browser.open(&hq_link(chain));
+    browser.expect_at("/reports?by=item&group=brand", "Alder 1");
+    browser.expect_at("/reports?by=item&group=category", "Millinery 1");
+}
+
 fn enter_a_missing_tax(browser: &Browser, lane: &Lane, chain: &Store) {
     browser.open(&hq_link(chain));
     upload(
@@ -285,6 +300,7 @@ fn an_owner_moves_in_and_joins_a_chain() {
     block_on(lane.complete_sale("scan LS-S / cash"));
     browser.expect_at("/reports?by=item", "Linen shirt, S 2");
 
+    report_a_stores_own_item(&browser, lane, &chain);
     enter_a_missing_tax(&browser, lane, &chain);
 }
 

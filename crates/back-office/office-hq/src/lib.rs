@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::Request;
-use catalog::{Item, ItemCode, PhotoDigest, PhotoFile};
+use catalog::{Item, ItemCode, PhotoDigest, PhotoFile, Record, RecordKey};
 use hq::{HeadOffice, HqError};
 use hq_http::{HqPeer, HqServices, now_ms};
 use i18n::Texts;
@@ -222,6 +222,10 @@ impl office::host::SiteHost for ChainOffice {
         codes: Vec<ItemCode>,
     ) -> OfficeResult<BTreeMap<ItemCode, Vec<Item>>> {
         wait(self.hq.items_in_stores(publish_scope(cx), codes, now_ms()))
+    }
+
+    fn records_in_stores(&self, cx: &Cx, keys: Vec<RecordKey>) -> OfficeResult<Vec<Record>> {
+        wait(self.hq.records_in_stores(publish_scope(cx), keys, now_ms()))
     }
 
     fn forward(

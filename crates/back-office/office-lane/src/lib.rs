@@ -25,7 +25,7 @@ use std::sync::Arc;
 
 use api::link::LinkKey;
 use api::{LaneProblem, LaneView, Query, QueryReply, Request, request};
-use catalog::{Item, ItemCode, PhotoDigest, PhotoFile, Reference};
+use catalog::{Item, ItemCode, PhotoDigest, PhotoFile, Record, RecordKey, Reference};
 use lane::BrowserForm;
 use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError};
 use model::{BusinessDay, Refusal};
@@ -295,6 +295,10 @@ impl office::host::SiteHost for LaneOffice {
         _: Vec<ItemCode>,
     ) -> OfficeResult<BTreeMap<ItemCode, Vec<Item>>> {
         Ok(BTreeMap::new())
+    }
+
+    fn records_in_stores(&self, _: &Cx, _: Vec<RecordKey>) -> OfficeResult<Vec<Record>> {
+        Ok(Vec::new())
     }
 
     fn submit_change(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange> {

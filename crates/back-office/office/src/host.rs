@@ -13,7 +13,7 @@ use admin::{Access, Actor, AdminRequest, Permit};
 use api::{BackupStatus, EmployeeEdit, Query, QueryReply, Request, StockList};
 use catalog::{
     CustomerId, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record,
-    Settings, TaxCategory, TaxId,
+    RecordKey, Settings, TaxCategory, TaxId,
 };
 use ledger::{CustomerRecord, Entry, Seq, StoreBooks, StoreLiabilities, StoreView};
 use model::{BearerCode, BusinessDay, LaneId, LocalTime, StockDayTotals, StockInStore, StoreId};
@@ -69,6 +69,8 @@ requests! {
         fn added_in_stores(section: catalog::RecordSection) -> maud::Markup, Permit::View;
         /// Returns the items that single stores of the scope sell under each code. A lane returns nothing.
         fn items_in_stores(codes: Vec<ItemCode>) -> BTreeMap<ItemCode, Vec<Item>>, Permit::Catalog;
+        /// Returns those of some records that single stores of the scope have written. A lane returns nothing.
+        fn records_in_stores(keys: Vec<RecordKey>) -> Vec<Record>, Permit::Reports;
         /// Decides on a request and applies it atomically, at most once for each [`Cx::form_id`]. Each record
         /// needs its own permit as well. Pages call [`Cx::submit`].
         fn submit_change(request: AdminRequest) -> SavedChange, Permit::View;

@@ -237,6 +237,21 @@ impl HeadOffice {
         .await
     }
 
+    /// Returns those of some records that stores of a scope have written, each as one of those stores has it.
+    pub async fn records_in_stores(
+        &self,
+        scope: PublishScope,
+        keys: Vec<RecordKey>,
+        now_ms: u64,
+    ) -> Result<Vec<Record>> {
+        self.read(move |tx| {
+            let state = ScopeState::load(tx, &scope, now_ms)?;
+            let found = state.in_own_stores(keys.iter().cloned())?;
+            state.check().map(|()| found.into_values().collect())
+        })
+        .await
+    }
+
     /// Returns the items that single stores of a scope sell under each of these codes.
     pub async fn items_in_stores(
         &self,

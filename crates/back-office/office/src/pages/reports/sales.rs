@@ -1,8 +1,9 @@
 //! Net sales over time, and by item, department, cashier, lane and store.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use catalog::{Item, ItemId};
+use catalog::{Item, ItemId, Record, RecordSection};
 use itertools::Itertools;
 use maud::{Markup, html};
 use model::{BusinessDay, LocalTime};
@@ -541,6 +542,39 @@ fn item_table(selection: &Selection<'_>, order: SalesRanking) -> OfficeResult<Ma
     Ok(html! { (sales.finish(None)) })
 }
 
+/// Returns the scope's records, together with the sold items that only single stores have, and their departments.
+fn catalog_of(cx: &Cx, sold: &[SalesRow]) -> OfficeResult<Arc<SiteRecords>> {
+    let mut records = cx.records()?;
+
+    let unknown = sold
+        .iter()
+        .filter(|row| !records.items.contains_key(&row.key.as_str().into()));
+    let keys = unknown.map(|row| (RecordSection::Items, row.key.clone()));
+    let mut departments = Vec::new();
+    for record in cx.records_in_stores(keys.collect())? {
+        if let Record::Item(item) = record {
+            departments.push(item.department.clone());
+            Arc::make_mut(&mut records)
+                .items
+                .insert(item.id.clone(), Arc::new(item));
+        }
+    }
+
+    let unknown = departments
+        .into_iter()
+        .unique()
+        .filter(|id| !records.departments.contains_key(id));
+    let keys = unknown.map(|id| (RecordSection::Departments, id.0));
+    for record in cx.records_in_stores(keys.collect())? {
+        if let Record::Department(department) = record {
+            Arc::make_mut(&mut records)
+                .departments
+                .insert(department.id.clone(), department);
+        }
+    }
+    Ok(records)
+}
+
 /// Sums up the items' sales by what the catalog says about them today.
 fn group_table(
     selection: &Selection<'_>,
@@ -549,8 +583,8 @@ fn group_table(
     group_of: GroupOf,
 ) -> OfficeResult<Markup> {
     let cx = selection.cx;
-    let records = cx.records()?;
     let sold = item_sales(selection, order, RowRange::ALL)?;
+    let records = catalog_of(cx, &sold)?;
     let total =
         selection.report(|db, filter| reports::sales_total(db, filter, selection.currency))?;
 
