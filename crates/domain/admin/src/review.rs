@@ -641,6 +641,31 @@ pub fn keep_unstated_terms(
     }
 }
 
+/// Points out an item whose `tax` is added to its price in a store whose `general` one is included in prices, or the reverse.
+pub fn review_tax_inclusion(name: &str, tax: &TaxCategory, general: &TaxCategory) -> Option<Note> {
+    if tax.rate == money::Rate::ZERO || general.rate == money::Rate::ZERO {
+        return None;
+    }
+
+    match (tax.included, general.included) {
+        (false, true) => Some(
+            admin::TaxOnTop {
+                name,
+                tax: &tax.name,
+            }
+            .note(),
+        ),
+        (true, false) => Some(
+            admin::TaxAbsorbed {
+                name,
+                tax: &tax.name,
+            }
+            .note(),
+        ),
+        _ => None,
+    }
+}
+
 /// Returns whether an item adds a deposit or a linked item to its price. Stores charge a deposit in either way.
 pub fn has_surcharge(item: &Item) -> bool {
     item.deposit.is_some() || !item.selling.linked.is_empty()

@@ -100,6 +100,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         .chain(units::review_local_units(change, state)?)
         .chain(taxes::review_local_taxes(change, state)?)
         .chain(taxes::review_brought_taxes(change, state)?)
+        .chain(taxes::review_inclusion(change, state)?)
         .chain(notes.into_iter().flatten())
         .map(Question)
         .collect())

@@ -266,7 +266,14 @@ impl JoinReview {
             &item_of,
         );
 
+        let general = usual_tax(store)?;
         for (tax, name) in &named_taxes {
+            if let Some((charged, general)) = tax_of(tax).zip(general.as_ref()) {
+                review
+                    .unsettled_taxes
+                    .extend(admin::review_tax_inclusion(name, &charged, general));
+            }
+
             // Such a tax is another store's, or is this store's own with an id that may mean something else.
             let is_unchosen = tax.at_home().is_some() || published_tax(tax).is_none();
 

@@ -1,4 +1,4 @@
-//! Publishes items in a currency that the stores turn out not to have, and then corrects that.
+//! Publishes items with a currency, or a way to charge tax, that the stores turn out not to have.
 
 use super::*;
 
@@ -116,4 +116,45 @@ async fn withdrawing_the_correction_is_like_withdrawing_new_items() {
         assert_eq!(BARCODES.map(|it| run.price_of(it)), [Some(100), None]);
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_tax_is_questioned_unless_it_relates_to_prices_as_the_stores_own_does() {
+    let warnings = ["pay more than the price", "out of the price"];
+    let tax = |id: &str, included| {
+        let tax = testkit::journals::tax(id, id, Rate::from_percent(5));
+        Record::Tax(catalog::TaxCategory { included, ..tax })
+    };
+
+    for case @ (own, chains, is_joining) in
+        itertools::iproduct!([true, false], [true, false], [true, false])
+    {
+        with_chain(1, async |run| {
+            let general = Edit::new("owner", vec![tax("standard", own)]);
+            run.shops[0].edit(general, run.now_ms);
+
+            let request = PublishRequest::new("Ada", vec![tax("wine", chains)]);
+            run.submit(request).await.unwrap();
+            if !is_joining {
+                run.shops[0].enroll(&run.hq, run.now_ms).await;
+                let batch = run.shops[0].journal.batch(1, u64::MAX);
+                run.hq.ingest(batch, run.now_ms).await.unwrap();
+            }
+
+            let file = "item_id,description,price,tax\n80,Thing 8,3.00,wine";
+            run.publish(file.to_owned()).await.unwrap();
+            if is_joining {
+                run.questions = run.review_of_joining().await;
+            }
+
+            let asked = warnings.map(|it| run.questions.contains(it));
+            assert_eq!(
+                asked,
+                [own && !chains, chains && !own],
+                "{case:?}: {}",
+                run.questions
+            );
+        })
+        .await;
+    }
 }

@@ -9,7 +9,44 @@ use itertools::Itertools;
 
 use super::{distinct, list, new_items};
 use crate::Result;
+use crate::publishing::opening::COMPARED_STORES_MAX;
 use crate::publishing::state::ScopeState;
+
+/// Asks about each tax that items get, and that does not relate to prices as the oldest stores' general taxes do.
+pub(super) fn review_inclusion(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
+    let mut written = BTreeMap::new();
+    let mut examples = BTreeMap::new();
+    for record in &change.records {
+        match record {
+            Record::Tax(tax) => _ = written.insert(&tax.id, tax),
+            Record::Item(item) if state.item(&item.id).is_none_or(|old| old.tax != item.tax) => {
+                examples.entry(&item.tax).or_insert(&item.description);
+            }
+            _ => {}
+        }
+    }
+
+    examples.retain(|tax, _| tax.0 != TaxId::STANDARD && !tax.is_untaxed());
+    if examples.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let mut notes = Vec::new();
+    let oldest = state.stores.iter().sorted_by_key(|it| it.enrolled_ms);
+    for store in oldest.take(COMPARED_STORES_MAX) {
+        let own = state.of_store(store.store)?;
+        let general = own.tax(&TaxId::STANDARD.into());
+
+        for (id, name) in &examples {
+            let charged = own.tax(id).or_else(|| written.get(id).copied().cloned());
+            if let Some((charged, general)) = charged.zip(general.as_ref()) {
+                notes.extend(admin::review_tax_inclusion(name, &charged, general));
+            }
+        }
+        own.check()?;
+    }
+    Ok(distinct(notes).collect())
+}
 
 /// Asks about each tax that adopted items bring from their store to the others, where other rates may be due.
 pub(super) fn review_brought_taxes(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
