@@ -116,6 +116,15 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
         return Ok(Vec::new());
     }
 
+    let mut currencies = items.iter().map(|it| it.price.currency());
+    let unsellable = currencies.find(|it| *it != published.settings.currency);
+    let unsellable = unsellable.map(|it| {
+        i18n::admin::NewStoreLacksCurrency {
+            currency: it.code(),
+        }
+        .note()
+    });
+
     let untaxable = review_missing_taxes(&items, &published);
     let inherited = review_inherited_taxes(&items, &published);
 
@@ -172,8 +181,9 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
         notes.push(i18n::admin::MoreQuestions { count }.note());
     }
 
-    let all = untaxable
+    let all = unsellable
         .into_iter()
+        .chain(untaxable)
         .chain(inherited)
         .chain(notes)
         .chain(unknown);

@@ -158,3 +158,33 @@ async fn a_tax_is_questioned_unless_it_relates_to_prices_as_the_stores_own_does(
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_says_when_a_new_store_would_not_get_the_currency() {
+    const WARNING: &str = "will not get the currency EUR";
+
+    with_chain(1, async |run| {
+        let is_warned = async |run: &Run| {
+            let warnings = run.hq.review_new_store("", run.now_ms).await.unwrap();
+            warnings.iter().any(|it| it.0.to_string().contains(WARNING))
+        };
+
+        run.start_in_euros().await;
+        assert!(is_warned(run).await);
+
+        let euros = Record::Settings(catalog::Settings {
+            currency: Currency::EUR,
+            ..Default::default()
+        });
+        let write = RecordWrite::select(&euros, ["currency".into()].into());
+        let mut request = PublishRequest::new("Ada", Vec::new());
+        request.change.command = AdminCommand::Import(vec![write]);
+        let number = run.submit(request).await.unwrap().number.unwrap();
+        assert!(!is_warned(run).await);
+
+        let actor = admin::Actor::unrestricted("Ada");
+        let asked = run.hq.withdraw(number, &actor, false, run.now_ms).await;
+        assert!(asked.unwrap_err().to_string().contains(WARNING));
+    })
+    .await;
+}

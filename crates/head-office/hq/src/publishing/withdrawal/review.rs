@@ -8,6 +8,7 @@ use admin::{AdminState, Question};
 use catalog::{Employee, Item, ItemId, Record, RecordKey, RecordSection, Reference, TaxId};
 use i18n::Note;
 use itertools::Itertools;
+use money::Currency;
 
 use crate::publishing::identities::{distinct, is_regrouped};
 use crate::publishing::slots::{ScopedWrite, start_range};
@@ -15,8 +16,18 @@ use crate::publishing::state::{LOOKUPS_MAX, ScopeState};
 use crate::sql::Tx;
 use crate::{HqError, PublishScope, Result};
 
-/// The records that a withdrawal is about to change, as each scope has them at some time.
-pub(super) struct Review(Vec<(PublishScope, u64, Vec<Record>)>);
+/// What a withdrawal is about to change.
+pub(super) struct Review {
+    /// The records, as each scope has them at some time.
+    before: Vec<(PublishScope, u64, Vec<Record>)>,
+    /// The currency that a new store gets. The existing ones keep theirs, so their records do not show its loss.
+    currency: Currency,
+    now_ms: u64,
+}
+
+fn new_stores_currency(tx: &Tx<'_>, now_ms: u64) -> Result<Currency> {
+    Ok(ScopeState::of_new_store(tx, "", now_ms)?.settings.currency)
+}
 
 impl Review {
     /// Reads the records that `void` has written to. Call this before those writes end.
@@ -75,19 +86,24 @@ impl Review {
                 }
             }
         }
-        Ok(Review(before))
+
+        Ok(Review {
+            before,
+            currency: new_stores_currency(tx, now_ms)?,
+            now_ms,
+        })
     }
 
     /// Fails with any questions about what has become of the records.
     pub fn finish(self, tx: &Tx<'_>) -> Result<()> {
-        let records = self.0.iter().flat_map(|(_, _, before)| before);
+        let records = self.before.iter().flat_map(|(_, _, before)| before);
         let items = Vec::from_iter(records.filter_map(|record| match record {
             Record::Item(item) => Some(item),
             _ => None,
         }));
 
         let mut notes = Vec::new();
-        for (scope, at_ms, before) in &self.0 {
+        for (scope, at_ms, before) in &self.before {
             let state = ScopeState::load(tx, scope, *at_ms)?;
             if before.len() > LOOKUPS_MAX {
                 state.load_catalog();
@@ -110,6 +126,11 @@ impl Review {
                 notes.push(i18n::admin::WITHDRAWS_SETTINGS.note());
             }
             state.check()?;
+        }
+
+        if new_stores_currency(tx, self.now_ms)? != self.currency {
+            let currency = self.currency.code();
+            notes.push(i18n::admin::NewStoreLacksCurrency { currency }.note());
         }
 
         if notes.is_empty() {
