@@ -48,5 +48,5 @@ pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;
 pub use settings::{SettingsError, settings_error};
 pub use state::{AdminState, DecisionSite, ScheduledWrite};
-pub use taxes::{follow_twins, twin_of};
+pub use taxes::{follow_twins, taxes_left_behind, twin_of};
 pub use validation::{card_data_error, promotions_error, record_error};

@@ -113,7 +113,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             }
             Record::Tax(tax) if state.tax(&tax.id).is_none_or(|old| old.rate != tax.rate) => {
                 notes.extend(review_tax(&tax.name, tax.rate));
-                notes.extend(review_tax_namesake(tax, records, state));
+                notes.extend(review_equal_rates(tax, records, state));
             }
             Record::Promotion(new) if state.is_from_head_office(record) => {
                 notes.extend(review_chain_promotion(new, state))
@@ -244,34 +244,32 @@ fn review_tax(name: &str, rate: Rate) -> Option<Note> {
     is_low.then(|| admin::LowTax { name, rate }.note())
 }
 
-/// Asks about a new rate in a store that misses another tax, which has looked the same until now.
-fn review_tax_namesake(
+/// Asks about a new rate that misses another tax with the old one.
+fn review_equal_rates(
     new: &TaxCategory,
     records: &[&Record],
     state: &dyn AdminState,
 ) -> Option<Note> {
-    if !state.is_one_store() {
+    // Head office asks for each store, once it has any.
+    if matches!(state.site(), DecisionSite::HeadOffice { .. }) && state.store_count() > 0 {
         return None;
     }
 
-    let old = state.tax(&new.id)?;
-    let all = state.taxes();
     let is_written = |id: &TaxId| {
         records
             .iter()
             .any(|it| matches!(it, Record::Tax(tax) if tax.id == *id))
     };
-    let is_missed = |other: &TaxCategory| {
-        (&other.name, other.rate) == (&old.name, old.rate)
-            && !is_written(&other.id)
-            && other.own_version(&all).is_none()
-    };
+    let all = state.taxes();
+    let missed = crate::taxes_left_behind(new, &all)
+        .into_iter()
+        .find(|it| !is_written(&it.id))?;
 
-    let question = admin::TaxNamesake {
-        name: &old.name,
-        rate: old.rate,
+    let question = admin::TaxKeepsRate {
+        name: &missed.name,
+        rate: missed.rate,
     };
-    all.iter().any(is_missed).then(|| question.note())
+    Some(question.note())
 }
 
 /// Returns an item's current cost. A question states the cost, so the actor must be allowed to see it.

@@ -3,7 +3,10 @@
 //! The chain's items name the tax `standard`. A store whose general tax has another id gets a copy under that id, and
 //! its owner sees the two as one tax.
 
+use std::collections::BTreeSet;
+
 use catalog::{Record, RecordSection, RecordWrite, TaxCategory, TaxId};
+use money::Rate;
 
 /// Returns the other record of a tax that a store has twice.
 pub fn twin_of<'a>(tax: &TaxCategory, all: &'a [TaxCategory]) -> Option<&'a TaxCategory> {
@@ -48,10 +51,32 @@ pub fn follow_twins(writes: &[RecordWrite], all: &[TaxCategory]) -> Vec<RecordWr
     followers
 }
 
+/// Returns the taxes that go on charging a rate which one of `all` a store's taxes gives up when it becomes `new`.
+///
+/// Names prove nothing here. A file may call the general tax `23%`, and one authority may be a part of several taxes.
+pub fn taxes_left_behind<'a>(new: &TaxCategory, all: &'a [TaxCategory]) -> Vec<&'a TaxCategory> {
+    let Some(old) = all.iter().find(|it| it.id == new.id) else {
+        return Vec::new();
+    };
+    let given_up = &levied_rates(old) - &levied_rates(new);
+
+    all.iter()
+        .filter(|other| other.id != new.id && other.own_version(all).is_none())
+        .filter(|other| !levied_rates(other).is_disjoint(&given_up))
+        .collect()
+}
+
+/// Returns a tax's rate and those of its authorities, without zero.
+fn levied_rates(tax: &TaxCategory) -> BTreeSet<Rate> {
+    let parts = tax.parts.iter().map(|part| part.rate);
+    parts
+        .chain([tax.rate])
+        .filter(|rate| *rate != Rate::ZERO)
+        .collect()
+}
+
 #[cfg(test)]
 mod tests {
-    use money::Rate;
-
     use super::*;
 
     #[test]

@@ -12,7 +12,7 @@ use catalog::{
 };
 use money::{Currency, Money, Rate, UnitCost};
 
-/// A store with one item, one department, one tax, one coupon and one manager. The item is the chain's.
+/// A store with one item, one department, two taxes with one rate, one coupon and one manager. The item is the chain's.
 struct Store(DecisionSite);
 
 const LANE: Store = Store(DecisionSite::Lane(1));
@@ -71,11 +71,17 @@ impl AdminState for Store {
     }
 
     fn taxes(&self) -> Vec<TaxCategory> {
-        vec![TaxCategory {
+        let vat = TaxCategory {
             id: "vat".into(),
             rate: Rate::from_percent(8),
             ..sale::untaxed(catalog::Language::English)
-        }]
+        };
+        let meals = TaxCategory {
+            id: "added-meals".into(),
+            name: "Meals".to_owned(),
+            ..vat.clone()
+        };
+        vec![vat, meals]
     }
 
     fn employees(&self) -> Vec<Employee> {
@@ -195,6 +201,8 @@ file = "tax_id,name,rate\ncity,City,0.08" # head office | Catalog | asked The ra
 file = "tax_id,name,rate\ncity,City,0.25" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,0" # head office | Catalog | saved
 file = "tax_id,name,rate\ncity,City,80" # head office | Catalog | unusually high
+file = "tax_id,rate\nvat,9" | Catalog | asked Another tax, Meals, also has the old rate, and its items stay at 8%
+file = "tax_id,rate\nvat,9\nadded-meals,9" | Catalog | saved
 save-records = [{ Recall = { item = "tea", reason = "", issuer = "HeadOffice" } }] | Catalog | Only a publication can change
 file = "item_id,recalled_lots,reason\ntea,L7,glass" | Catalog | Tea is not tracked by lot
 file = "item_id,recalled_lots,reason\ntea,*,glass" | Catalog | saved

@@ -7,6 +7,7 @@
 mod currencies;
 mod dependents;
 mod deposits;
+mod equal_rates;
 mod examples;
 mod kept_values;
 mod overrides;

@@ -2529,7 +2529,7 @@ async fn a_new_rate_that_misses_a_tax_of_the_same_name_is_questioned() {
             request.scopes = vec![PublishScope::Store(run.shops[0].id())];
             run.submit(request).await;
 
-            let is_told = run.questions.contains("also called Alcohol");
+            let is_told = run.questions.contains("goes on charging Alcohol (9%)");
             assert_eq!(is_told, is_missed, "{}", run.questions);
         })
         .await;

@@ -273,8 +273,13 @@ pub(super) fn review_unreached_taxes(
             let in_use = new.own_version(&taxes).or(sent);
 
             let other = other.or(in_use.cloned());
-            let other = other.filter(|it| it.rate != new.rate && !meant.contains(&it.id.0));
-            unreached.extend(other.map(|tax| (&store.name, tax)));
+            let other = other.filter(|it| it.rate != new.rate);
+
+            let equal = admin::taxes_left_behind(new, &taxes).into_iter().cloned();
+            let mut missed = other.into_iter().chain(equal);
+            if let Some(tax) = missed.find(|it| !meant.contains(&it.id.0)) {
+                unreached.push((&store.name, tax));
+            }
         }
         own.check()?;
     }
