@@ -9,10 +9,9 @@ use itertools::Itertools;
 
 use super::{distinct, list, new_items};
 use crate::Result;
-use crate::publishing::opening::COMPARED_STORES_MAX;
 use crate::publishing::state::ScopeState;
 
-/// Asks about each tax that items get, and that does not relate to prices as the oldest stores' general taxes do.
+/// Asks about each tax that items get, and that does not relate to prices as each store's general tax does.
 pub(super) fn review_inclusion(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
     let mut written = BTreeMap::new();
     let mut examples = BTreeMap::new();
@@ -32,8 +31,7 @@ pub(super) fn review_inclusion(change: &Change, state: &ScopeState<'_>) -> Resul
     }
 
     let mut notes = Vec::new();
-    let oldest = state.stores.iter().sorted_by_key(|it| it.enrolled_ms);
-    for store in oldest.take(COMPARED_STORES_MAX) {
+    for store in &state.stores {
         let own = state.of_store(store.store)?;
         let general = own.tax(&TaxId::STANDARD.into());
 
