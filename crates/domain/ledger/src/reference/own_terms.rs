@@ -51,8 +51,11 @@ impl StoreView<'_> {
 
             // A linked item may be the same deposit. It may not have arrived yet, so the merge decides that.
             let may_have_deposit = is_stated("deposit") || !item.selling.linked.is_empty();
-            let merged_deposit = duplicates.iter().find_map(|it| it.deposit);
-            let merged_deposit = merged_deposit.filter(|_| !may_have_deposit);
+            let merged_deposit = if may_have_deposit {
+                None
+            } else {
+                duplicates.iter().find_map(|it| it.deposit)
+            };
 
             item.age_min = merged_age.or(item.age_min);
             item.deposit = merged_deposit.or(item.deposit);

@@ -481,7 +481,8 @@ impl JoinReview {
         notes.extend(self.unsettled_taxes.iter().take(NAMES_MAX).cloned());
 
         if !self.recalled.is_empty() {
-            let (count, names) = (self.recalled.len(), list(&self.recalled));
+            let count = self.recalled.len();
+            let names = list(&self.recalled);
             notes.push(enroll::ItemsRecalled { count, names }.note());
         }
         if !self.namesakes.is_empty() {

@@ -303,9 +303,13 @@ pub(super) fn review_variants_in_stores(
         }
     });
 
+    if variants.is_empty() {
+        return Ok(Vec::new());
+    }
+
     let deviating = state.stores_with_own_versions(&variants.keys().collect_vec(), &TERMS)?;
     let mut notes = Vec::new();
-    for store in state.stores.iter().filter(|_| !variants.is_empty()) {
+    for store in &state.stores {
         let bans = &state.of_store(store.store)?.settings.not_sold;
         let is_banned = |item: &Item| bans.iter().any(|it| it.goods.matches_item(item));
 
