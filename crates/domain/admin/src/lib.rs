@@ -40,9 +40,9 @@ pub use review::regrouping::{regrouped, review_regrouping};
 pub use review::reversal::review_reversal;
 pub use review::units::{converted_items, review_promoted_units};
 pub use review::{
-    describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects, review_released_lots,
-    review_stock, review_successors, review_tax_inclusion, review_unchecked_lots,
-    terms_only_in_store,
+    banned_goods, describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects,
+    review_released_lots, review_stock, review_successors, review_tax_inclusion,
+    review_unchecked_lots, terms_only_in_store,
 };
 pub use sale::customer_rules;
 pub use sale::stock_review::KnownStock;

@@ -280,6 +280,14 @@ fn stored_cost(item: &Item, actor: &Actor, state: &dyn AdminState) -> Option<Uni
     state.cost(&item.id)
 }
 
+/// Returns the goods of each sales ban, under their current ids.
+pub fn banned_goods(records: &dyn Reference) -> Vec<ItemFilter> {
+    let settings = records.settings();
+    let bans = settings.not_sold.iter();
+    bans.map(|ban| ban.goods.with_current_ids(records))
+        .collect()
+}
+
 /// Asks about an edit that changes what an item's stock counts, or that frees it from a sales ban.
 fn review_edit(item: &Item, state: &dyn AdminState) -> Option<Note> {
     let old = state.item(&item.id)?;
@@ -1107,13 +1115,8 @@ fn review_new_variants(records: &[&Record], state: &dyn AdminState) -> Vec<Note>
         return Vec::new();
     }
 
-    let settings = state.settings();
-    let is_banned = |item: &Item| {
-        settings
-            .not_sold
-            .iter()
-            .any(|ban| ban.goods.matches_item(item))
-    };
+    let bans = banned_goods(state);
+    let is_banned = |item: &Item| bans.iter().any(|it| it.matches_item(item));
     let mut notes = Vec::new();
     state.any_item(&mut |stored| {
         let other = written.get(&stored.id).copied().unwrap_or(stored);

@@ -40,6 +40,20 @@ impl ItemFilter {
         self.matches_item(item) || self.names_goods(&item.id, reference)
     }
 
+    /// Returns the filter with each merged item's id replaced by the current one. Unlike [`ItemFilter::covers`], this works at
+    /// head office too, which has no index of former ids.
+    #[must_use]
+    pub fn with_current_ids(&self, reference: &dyn Reference) -> ItemFilter {
+        ItemFilter {
+            items: self
+                .items
+                .iter()
+                .map(|id| reference.current_id(id))
+                .collect(),
+            ..self.clone()
+        }
+    }
+
     /// Returns whether the filter lists an item's goods under any id that they have had. Head office may publish a rule for an
     /// item that a store has merged, and a sale may have begun before the merge.
     pub fn names_goods(&self, item: &ItemId, reference: &dyn Reference) -> bool {

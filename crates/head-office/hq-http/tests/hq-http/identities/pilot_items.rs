@@ -350,6 +350,39 @@ async fn a_new_variant_is_questioned_if_it_escapes_a_regions_ban() {
 }
 
 #[tokio::test]
+async fn a_new_variant_is_questioned_if_it_escapes_a_ban_of_a_merged_item() {
+    with_chain(1, async |run| {
+        let variant = |number: &str, size: &str, code: &str| {
+            format!("{HEADER},variant_of,variant_options\n{number},Thing 0 {size},1.00,{code},Thing 0,Size={size}")
+        };
+        let own = run.start_with(&format!("7,Thing 0,1.00,{}", BARCODES[0])).await;
+        run.publish(variant("80", "S", BARCODES[0])).await.unwrap();
+
+        // Head office bans the store's item before it hears of the merge.
+        let shop = &mut run.shops[0];
+        let (after, next) = shop.next_publication(&run.hq, run.now_ms).await.unwrap();
+        for edit in lane::publication_edits(&next, after, &shop.view(), run.now_ms).unwrap() {
+            shop.edit(edit, run.now_ms);
+        }
+        let merge = shop.view().merge_duplicates("head office").unwrap();
+        shop.edit(merge.unwrap(), run.now_ms);
+
+        let mut ban = settings_request("not_sold = [{ goods.items = ['7'] }]");
+        ban.scopes = vec![PublishScope::Store(run.shops[0].id())];
+        run.submit(ban).await.unwrap();
+        run.sync_all().await;
+
+        let settings = run.shops[0].view().settings();
+        assert!(settings.not_sold[0].goods.items.contains(&own.id));
+        assert_eq!(run.shops[0].scan(BARCODES[0]).unwrap().id.0, "80");
+
+        run.publish(variant("81", "L", "")).await;
+        assert!(run.questions.contains("A sales ban"), "{}", run.questions);
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_dismissal_names_a_second_record_that_a_region_was_given() {
     with_chain(1, async |run| {
         let list = |number| format!("employee_id,name,role,pin\n{number},Eve,cashier,58{number}");

@@ -308,14 +308,19 @@ pub(super) fn review_variants_in_stores(
     }
 
     let deviating = state.stores_with_own_versions(&variants.keys().collect_vec(), &TERMS)?;
+    let common = admin::banned_goods(state);
+
     let mut notes = Vec::new();
     for store in &state.stores {
-        let bans = &state.of_store(store.store)?.settings.not_sold;
-        let is_banned = |item: &Item| bans.iter().any(|it| it.goods.matches_item(item));
+        let own = state.of_store(store.store)?;
+        let bans = admin::banned_goods(&own);
+        own.check()?;
+
+        let is_banned = |item: &Item| bans.iter().any(|it| it.matches_item(item));
 
         let banned = variants.values().filter(|(old, _)| is_banned(old));
         let mut added = banned.flat_map(|(_, added)| added.iter().map(|(_, new)| new));
-        if *bans != state.settings.not_sold
+        if bans != common
             && let Some(free) = added.find(|it| !is_banned(it))
         {
             let name = format!("{} ({})", free.description, store.name);
