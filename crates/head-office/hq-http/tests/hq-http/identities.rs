@@ -4,6 +4,7 @@
 //! The model knows only what each label and each PIN stood for when somebody made it. Set `LANEMESH_PUBLISHING_RUNS`
 //! to change the number of sequences, and `LANEMESH_SEED` to choose the first.
 
+mod chain_rates;
 mod currencies;
 mod dependents;
 mod deposits;

@@ -381,7 +381,8 @@ fn require_one_currency(state: &ScopeState<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Checks a form's records against the single stores, and adds the taxes and departments that only some of them have.
+/// Checks a form's records against the single stores, and adds the taxes and departments that the form has left
+/// unchanged, but that not all of them have in that version.
 fn complete_form(change: &mut admin::Change, state: &ScopeState<'_>) -> Result<()> {
     let written = BTreeSet::from_iter(change.writes.iter().map(RecordWrite::key));
     for record in &change.records {
@@ -392,14 +393,27 @@ fn complete_form(change: &mut admin::Change, state: &ScopeState<'_>) -> Result<(
             && matches!(key.0, RecordSection::Taxes | RecordSection::Departments)
             && !state.is_published(key.0, &key.1);
         if !written.contains(&key) {
-            change
-                .writes
-                .extend(is_borrowed.then(|| record.clone().into()));
+            if is_borrowed || has_other_rates(record, state)? {
+                change.writes.push(record.clone().into());
+            }
         } else if key.0 != RecordSection::Stock && matches!(record.validate(), Ok(Some(_))) {
             require_one_currency(state)?;
         }
     }
     Ok(())
+}
+
+/// Returns whether a record is a tax that one of the scope's stores, or one that opens later, would charge at another rate.
+fn has_other_rates(record: &Record, state: &ScopeState<'_>) -> Result<bool> {
+    let Record::Tax(tax) = record else {
+        return Ok(false);
+    };
+    if state.is_one_store() || tax.id.is_untaxed() {
+        return Ok(false);
+    }
+
+    let versions = state.versions_of_published_tax(&tax.id)?;
+    Ok(versions.iter().any(|it| it.with_rates_of(tax) != *it))
 }
 
 /// Sends a stock quantity to the scope's only store, so that it never reaches one that enters the scope later. A cost in

@@ -231,9 +231,8 @@ impl<'a> ScopeState<'a> {
     }
 
     pub fn resolve(&self, slots: &Slots) -> Option<Record> {
-        // Several stores borrow a tax from one of them only if head office has published no rate.
-        let is_rate =
-            |it: &ScopedWrite| it.is_set() && matches!(it.record.as_whole(), Some(Record::Tax(_)));
+        // Several stores borrow a tax from one of them only if head office has sent no rate, not even along with an item.
+        let is_rate = |it: &ScopedWrite| it.is_set() && it.key.0 == RecordSection::Taxes;
         if self.stores.len() > 1 && !slots.own.is_empty() && slots.published.iter().any(is_rate) {
             let published = Slots {
                 own: Vec::new(),

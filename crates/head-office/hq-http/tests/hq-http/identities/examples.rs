@@ -23,7 +23,7 @@ impl Run {
         self.now_ms += 60_000;
     }
 
-    async fn submit_form(&mut self, command: AdminCommand) {
+    pub(super) async fn submit_form(&mut self, command: AdminCommand) {
         let mut request = PublishRequest::new("Ada", Vec::new());
         request.change.command = command;
         request.is_form = true;
@@ -50,7 +50,7 @@ impl Run {
     }
 
     /// Returns what head office is told when it adds a store an hour from now.
-    async fn review_of_new_store(&self) -> String {
+    pub(super) async fn review_of_new_store(&self) -> String {
         let later_ms = self.now_ms + 3_600_000;
         let warnings = self.hq.review_new_store("", later_ms).await.unwrap();
         warnings.iter().map(|it| it.0.to_string()).collect()

@@ -1,0 +1,90 @@
+//! Edits a tax for the whole chain after some of its stores have changed the rate themselves.
+
+use itertools::iproduct;
+
+use super::*;
+
+/// How the stores came to have the tax of item 80, at 10%.
+#[derive(Clone, Copy, Debug)]
+enum Origin {
+    CatalogRow,
+    Publication,
+    EachStore,
+}
+
+const ORIGINS: [Origin; 3] = [Origin::CatalogRow, Origin::Publication, Origin::EachStore];
+/// The stores that change the rate to 12%. Head office borrows from the first what it has not published.
+const EDITORS: [&[usize]; 3] = [&[0], &[1], &[0, 1, 2]];
+
+fn fuel(percent: u32) -> Record {
+    let rate = Rate::from_percent(percent);
+    Record::Tax(testkit::journals::tax("10", "Fuel", rate))
+}
+
+impl Run {
+    async fn start_with_own_rates(&mut self, origin: Origin, editors: &[usize]) {
+        match origin {
+            Origin::CatalogRow => {}
+            Origin::Publication => {
+                let request = PublishRequest::new("Ada", vec![fuel(10)]);
+                self.submit(request).await.unwrap();
+            }
+            Origin::EachStore => {
+                for shop in &mut self.shops {
+                    shop.edit(Edit::new("owner", vec![fuel(10)]), self.now_ms);
+                }
+            }
+        }
+
+        self.start_with("7,Thing 5,1.00,").await;
+        let file = "item_id,description,price,tax\n80,Thing 8,3.00,10%";
+        self.publish(file.to_owned()).await.unwrap();
+        self.sync_all().await;
+
+        for &index in editors {
+            self.shops[index].edit(Edit::new("owner", vec![fuel(12)]), self.now_ms);
+        }
+        self.sync_all().await;
+    }
+
+    fn fuel_rates(&self) -> [Rate; 3] {
+        self.shops.each_ref().map(|shop| {
+            let item = shop.scan("80").unwrap();
+            shop.view().tax(&item.tax).unwrap().rate
+        })
+    }
+}
+
+#[tokio::test]
+async fn the_rate_in_the_chains_form_reaches_every_store() {
+    for case @ (origin, editors, percent) in iproduct!(ORIGINS, EDITORS, [10, 12]) {
+        with_chain(0, async |run| {
+            run.start_with_own_rates(origin, editors).await;
+
+            let command = AdminCommand::SaveRecords(vec![fuel(percent)]);
+            run.submit_form(command).await;
+            run.sync_all().await;
+
+            let expected = [Rate::from_percent(percent); 3];
+            assert_eq!(run.fuel_rates(), expected, "{case:?}");
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
+async fn a_new_name_changes_no_stores_rate_without_a_question() {
+    for case @ (origin, editors) in iproduct!(ORIGINS, EDITORS) {
+        with_chain(0, async |run| {
+            run.start_with_own_rates(origin, editors).await;
+            let before = run.fuel_rates();
+
+            run.publish("tax_id,name\n10,Heating".to_owned()).await;
+            run.sync_all().await;
+
+            let is_asked = run.questions.contains("goes from");
+            assert_eq!(is_asked, run.fuel_rates() != before, "{case:?}");
+        })
+        .await;
+    }
+}
