@@ -104,6 +104,30 @@ fn review_inherited_taxes(items: &[Item], published: &ScopeState<'_>) -> Vec<i18
     warnings.take(KINDS_MAX).collect()
 }
 
+/// Points out the published rates that all of `stores` have replaced with the same other one, as after a change of the law.
+fn review_replaced_rates(
+    items: &[Item],
+    published: &ScopeState<'_>,
+    stores: &[ScopeStore],
+) -> Vec<i18n::Note> {
+    let ids = items.iter().map(|it| &it.tax).unique();
+    let warnings = ids.filter_map(|id| {
+        let tax = published.tax(id)?;
+        let charged = stores
+            .iter()
+            .filter_map(|it| published.tax_in(it.store, id));
+        let rate = charged.map(|it| it.rate).all_equal_value().ok()?;
+
+        let warning = i18n::admin::NewStoreOldRate {
+            name: &tax.name,
+            old: tax.rate,
+            new: rate,
+        };
+        (rate != tax.rate).then(|| warning.note())
+    });
+    warnings.take(KINDS_MAX).collect()
+}
+
 fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     let published = ScopeState::of_new_store(tx, region, now_ms)?;
     let mut items = Vec::new();
@@ -136,6 +160,9 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
     stores.sort_by_key(|it| it.enrolled_ms);
 
     stores.truncate(COMPARED_STORES_MAX);
+
+    let replaced = review_replaced_rates(&items, &published, &stores);
+    published.check()?;
 
     let is_settling = |it: &&ScopeStore| now_ms < it.enrolled_ms + SETTLING_MS;
     let unknown = stores
@@ -185,6 +212,7 @@ fn review(tx: &Tx<'_>, region: &str, now_ms: u64) -> Result<Vec<Question>> {
         .into_iter()
         .chain(untaxable)
         .chain(inherited)
+        .chain(replaced)
         .chain(notes)
         .chain(unknown);
     Ok(all.map(Question).collect())

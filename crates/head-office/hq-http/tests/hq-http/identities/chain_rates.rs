@@ -88,3 +88,17 @@ async fn a_new_name_changes_no_stores_rate_without_a_question() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn head_office_says_when_a_new_store_would_get_a_rate_that_all_others_have_replaced() {
+    for case @ (origin, editors) in iproduct!([Origin::CatalogRow, Origin::Publication], EDITORS) {
+        with_chain(0, async |run| {
+            run.start_with_own_rates(origin, editors).await;
+
+            let warnings = run.review_of_new_store().await;
+            let is_warned = warnings.contains("at 10%, but the older stores charge 12%");
+            assert_eq!(is_warned, editors.len() == 3, "{case:?}: {warnings}");
+        })
+        .await;
+    }
+}
