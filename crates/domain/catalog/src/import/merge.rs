@@ -72,6 +72,8 @@ pub struct Merger {
     products: Option<new_items::KnownProducts>,
     /// The number of new items that got the default tax, although it is only one of several.
     guessed_taxes: usize,
+    /// The items whose tax cell has the former rate of the tax that it names, by line.
+    outdated_rates: BTreeMap<u64, tax_names::OutdatedRate>,
     summary: ImportSummary,
     /// The language of the notes and omissions.
     pub(super) language: Language,
@@ -210,6 +212,7 @@ impl Merger {
             alcohol,
             strangers,
             self.tax_question(),
+            self.rate_question(),
             untaxed,
             cases,
             self.total_question(),

@@ -45,6 +45,14 @@ const ADDED_PREFIX: &str = "added-";
 /// Separates a tax's id from the mark of the store that it came from. People also write ids such as `city-of-mesa`.
 const STORE_INFIX: &str = "-of-store-";
 
+/// A cell such as `23%` that names the tax which it once created, although that has another rate by now.
+#[derive(Clone, Debug)]
+pub(super) struct OutdatedRate {
+    item: String,
+    stated: Rate,
+    charged: Rate,
+}
+
 impl Merger {
     /// Reads a row of a tax file.
     pub(super) fn merge_tax(&mut self, patch: &mut RowPatch) -> Result<Vec<Record>, Problems> {
@@ -172,6 +180,16 @@ impl Merger {
             )
         });
 
+        // A bare number may be the id from an export.
+        let outdated = named
+            .zip(rate)
+            .filter(|(tax, stated)| tax.rate != *stated && text.contains('%'))
+            .map(|(tax, stated)| OutdatedRate {
+                item: patch.get("description").to_owned(),
+                stated,
+                charged: tax.rate,
+            });
+
         let usual = || self.default_tax.clone().unwrap_or(STANDARD.to_owned());
         let id = match (named.or(same_rate), name.trim_end_matches("-rate")) {
             (Some(tax), _) => tax.id.0.clone(),
@@ -180,6 +198,10 @@ impl Merger {
             (_, STANDARD) if patch.is_foreign => usual(),
             (_, name) => name.to_owned(),
         };
+        if let Some(outdated) = outdated {
+            self.outdated_rates.insert(patch.row, outdated);
+        }
+
         let is_zero = |tax: &TaxCategory| tax.id.0 == id && tax.rate == Rate::ZERO;
         if TAXED_NAMES.contains(&name.as_str()) && self.taxes.iter().any(is_zero) {
             self.add_note(patch.row, row::TAXABLE_AT_ZERO);
@@ -272,6 +294,18 @@ impl Merger {
             }
             .note()
         })
+    }
+
+    /// Returns the question about items that do not get the rate in their cell, if there are any.
+    pub(super) fn rate_question(&self) -> Option<i18n::Note> {
+        let first = self.outdated_rates.values().next()?;
+        let question = i18n::admin::OutdatedRate {
+            count: self.outdated_rates.len(),
+            name: &first.item,
+            old: first.stated,
+            new: first.charged,
+        };
+        Some(question.note())
     }
 
     /// Returns whether a new tax should be included in prices.

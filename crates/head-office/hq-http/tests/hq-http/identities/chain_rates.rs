@@ -102,3 +102,21 @@ async fn head_office_says_when_a_new_store_would_get_a_rate_that_all_others_have
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_file_is_questioned_if_its_rate_names_a_tax_that_has_another_one_by_now() {
+    for (cell, is_outdated) in [("10%", true), ("12%", false), ("10", false)] {
+        with_chain(0, async |run| {
+            run.start_with_own_rates(Origin::CatalogRow, &[]).await;
+            run.submit_form(AdminCommand::SaveRecords(vec![fuel(12)]))
+                .await;
+
+            let file = format!("item_id,description,price,tax\n81,Thing 9,3.00,{cell}");
+            run.publish(file).await.unwrap();
+
+            let is_asked = run.questions.contains("has changed to 12%");
+            assert_eq!(is_asked, is_outdated, "{cell}: {}", run.questions);
+        })
+        .await;
+    }
+}
