@@ -37,7 +37,7 @@ pub use products::ProductFields;
 pub use review::dependents::{concerns_dependents, review_dependents, with_terms_of_parts};
 pub use review::neighbors::review_neighbors;
 pub use review::regrouping::{regrouped, review_regrouping};
-pub use review::reversal::review_reversal;
+pub use review::reversal::{review_reversal, review_reversed_rates};
 pub use review::units::{converted_items, review_promoted_units};
 pub use review::{
     banned_goods, describe_sale_terms, has_surcharge, keep_unstated_terms, merge_effects,

@@ -260,8 +260,9 @@ fn review_equal_rates(
             .iter()
             .any(|it| matches!(it, Record::Tax(tax) if tax.id == *id))
     };
+    let old = state.tax(&new.id)?;
     let all = state.taxes();
-    let missed = crate::taxes_left_behind(new, &all)
+    let missed = crate::taxes_left_behind(&old, new, &all)
         .into_iter()
         .find(|it| !is_written(&it.id))?;
 

@@ -51,13 +51,14 @@ pub fn follow_twins(writes: &[RecordWrite], all: &[TaxCategory]) -> Vec<RecordWr
     followers
 }
 
-/// Returns the taxes that go on charging a rate which one of `all` a store's taxes gives up when it becomes `new`.
+/// Returns the taxes that go on charging a rate which `old` gives up when it becomes `new`. `all` has a store's taxes.
 ///
 /// Names prove nothing here. A file may call the general tax `23%`, and one authority may be a part of several taxes.
-pub fn taxes_left_behind<'a>(new: &TaxCategory, all: &'a [TaxCategory]) -> Vec<&'a TaxCategory> {
-    let Some(old) = all.iter().find(|it| it.id == new.id) else {
-        return Vec::new();
-    };
+pub fn taxes_left_behind<'a>(
+    old: &TaxCategory,
+    new: &TaxCategory,
+    all: &'a [TaxCategory],
+) -> Vec<&'a TaxCategory> {
     let given_up = &levied_rates(old) - &levied_rates(new);
 
     all.iter()

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Employee, Item, ItemId, ItemValue, Record, Reference, Settings};
+use catalog::{Employee, Item, ItemId, ItemValue, Record, Reference, Settings, TaxCategory};
 use i18n::{Note, admin};
 
 use super::{NAMES_MAX, list, list_sale_terms, review_released_lots, review_separation};
@@ -74,6 +74,27 @@ pub fn review_reversal(
 
     notes.extend(review_terms(&edited, earlier, state));
     notes
+}
+
+/// Asks about the rates among the same `pairs` that go back while another of a store's `taxes` keeps them.
+pub fn review_reversed_rates(pairs: &[(Record, Record)], taxes: &[TaxCategory]) -> Vec<Note> {
+    let reversed = Vec::from_iter(pairs.iter().filter_map(|pair| match pair {
+        (Record::Tax(old), Record::Tax(new)) if old != new => Some((old, new)),
+        _ => None,
+    }));
+
+    reversed
+        .iter()
+        .flat_map(|(old, new)| crate::taxes_left_behind(old, new, taxes))
+        .filter(|kept| reversed.iter().all(|(old, _)| old.id != kept.id))
+        .map(|kept| {
+            let question = admin::TaxKeepsRate {
+                name: &kept.name,
+                rate: kept.rate,
+            };
+            question.note()
+        })
+        .collect()
 }
 
 /// Returns whether something may become possible that the settings have ruled out.

@@ -43,6 +43,7 @@ fn review_undo(
     }
 
     let mut notes = admin::review_reversal(&pairs, &[], store);
+    notes.extend(admin::review_reversed_rates(&pairs, &store.taxes()?));
     notes.extend(inverse.iter().find_map(|it| review_merged(it, store)));
     Ok(notes.into_iter().map(admin::Question).collect())
 }

@@ -81,3 +81,29 @@ async fn a_new_rate_names_the_tax_that_keeps_the_old_one() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn withdrawing_a_rate_names_the_tax_that_keeps_it() {
+    for is_one_publication in [true, false] {
+        with_chain(0, async |run| {
+            run.start_with_two_taxes(Origin::Store).await;
+            let scope = PublishScope::Store(run.shops[0].id());
+            let taxes = ["80", "7"].map(|it| raised(run.tax_of(it)));
+
+            let mut last = 0;
+            for records in taxes.chunks(if is_one_publication { 2 } else { 1 }) {
+                let mut request = PublishRequest::new("Ada", records.to_vec());
+                request.scopes = vec![scope.clone()];
+                last = run.submit(request).await.unwrap().number.unwrap();
+            }
+
+            let actor = admin::Actor::unrestricted("Ada");
+            let asked = run.hq.withdraw(last, &actor, false, run.now_ms).await;
+            let asked = asked.unwrap_err().to_string();
+
+            let is_named = asked.contains("also has the old rate, and its items stay at 6%");
+            assert_eq!(is_named, !is_one_publication, "{asked}");
+        })
+        .await;
+    }
+}

@@ -273,8 +273,11 @@ pub(super) fn review_unreached_taxes(
             let other = other.or(in_use.cloned());
             let other = other.filter(|it| it.rate != new.rate);
 
-            let equal = admin::taxes_left_behind(new, &taxes).into_iter().cloned();
-            let mut missed = other.into_iter().chain(equal);
+            let equal = match own.tax(&new.id) {
+                Some(old) => admin::taxes_left_behind(&old, new, &taxes),
+                None => Vec::new(),
+            };
+            let mut missed = other.into_iter().chain(equal.into_iter().cloned());
             if let Some(tax) = missed.find(|it| !meant.contains(&it.id.0)) {
                 unreached.push((&store.name, tax));
             }

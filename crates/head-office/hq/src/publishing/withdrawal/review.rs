@@ -118,6 +118,7 @@ impl Review {
             });
             let pairs = pairs.collect_vec();
             notes.extend(admin::review_reversal(&pairs, &items, &state));
+            notes.extend(admin::review_reversed_rates(&pairs, &state.taxes()));
 
             if pairs
                 .iter()
