@@ -609,22 +609,12 @@ fn is_unexpected<T: PartialEq>(
     }
 }
 
-/// Names a tax together with its rate, which the name may already state.
-fn describe_tax(tax: &TaxCategory) -> String {
-    let rate = tax.rate.to_string();
-    if tax.name.split_whitespace().any(|word| word == rate) {
-        return tax.name.clone();
-    }
-
-    format!("{} {rate}", tax.name)
-}
-
 /// Lists terms in a form that needs no translation, such as `Sales tax 8%, 21+, EBT`.
 fn describe_terms(terms: &CategoryDefaults, state: &dyn AdminState) -> String {
     let tax = terms.tax.as_ref().map(|id| {
         state
             .tax(id)
-            .map_or_else(|| id.0.clone(), |it| describe_tax(&it))
+            .map_or_else(|| id.0.clone(), |it| it.name_with_rate())
     });
     let age = terms.age_min.map(|years| format!("{years}+"));
     let ebt = (terms.ebt == Some(true)).then(|| "EBT".to_owned());
@@ -753,7 +743,7 @@ fn list_sale_terms(
     tax: Option<TaxCategory>,
     item_of: &dyn Fn(&ItemId) -> Option<Item>,
 ) -> String {
-    let tax = tax.map_or_else(|| item.tax.0.clone(), |it| describe_tax(&it));
+    let tax = tax.map_or_else(|| item.tax.0.clone(), |it| it.name_with_rate());
     let age = item.age_min.map(|years| format!("{years}+"));
 
     let surcharges = list_surcharges(item, item_of);

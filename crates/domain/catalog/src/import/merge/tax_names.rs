@@ -402,6 +402,16 @@ impl TaxCategory {
         }
     }
 
+    /// Returns the name together with the rate, which the name may already state.
+    pub fn name_with_rate(&self) -> String {
+        let rate = self.rate.to_string();
+        if self.name.split_whitespace().any(|word| word == rate) {
+            return self.name.clone();
+        }
+
+        format!("{} {rate}", self.name)
+    }
+
     /// Returns this tax with the rates of another. The name stays, because it ties a tax to a store's own version.
     #[must_use]
     pub fn with_rates_of(&self, other: &TaxCategory) -> TaxCategory {
