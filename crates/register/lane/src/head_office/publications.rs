@@ -18,6 +18,9 @@ use crate::register::handle::RegisterHandle;
 use crate::store::sample_marker::adopt_edited_item;
 use crate::store::{edits, validation};
 
+/// The highest standard rate of VAT, which is Hungary's. Anything above it is for tobacco or luxuries.
+const VAT_PERCENT_MAX: u32 = 27;
+
 fn sink_error(error: impl ToString) -> CommittedStateError {
     CommittedStateError(error.to_string())
 }
@@ -309,8 +312,8 @@ fn usable_record(
     validation::record_error(&record, currency).map_or(Ok(record), Err)
 }
 
-/// Returns the tax that the chain's items get here unless they name another: the store's general tax, or else the one
-/// that most of its taxed items have.
+/// Returns the tax that the chain's items get here unless they name another: the store's general tax, or else its
+/// standard rate of VAT, or else the sales tax that most of its taxed items have.
 pub(super) fn usual_tax(store: &StoreView<'_>) -> Result<Option<TaxCategory>, TableError> {
     let mut taxes = store.general_tax_candidates()?;
     if let Some(general) = catalog::general_tax(&taxes) {
@@ -318,6 +321,15 @@ pub(super) fn usual_tax(store: &StoreView<'_>) -> Result<Option<TaxCategory>, Ta
     }
 
     taxes.retain(|tax| tax.rate != Rate::ZERO);
+
+    // Most of a grocery's items have a reduced rate of VAT. Sales taxes are the other way around: the highest is for liquor.
+    let is_vat = |tax: &&TaxCategory| tax.rate <= Rate::from_percent(VAT_PERCENT_MAX);
+    if taxes.iter().all(|tax| tax.included)
+        && let Some(standard) = taxes.iter().filter(is_vat).max_by_key(|tax| tax.rate)
+    {
+        return Ok(Some(standard.clone()));
+    }
+
     let mut counts = BTreeMap::<TaxId, usize>::new();
     if !taxes.is_empty() {
         store.each_item(&mut |item| *counts.entry(item.tax.clone()).or_default() += 1);
