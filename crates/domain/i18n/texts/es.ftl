@@ -1262,6 +1262,7 @@ admin-last-manager = Tiendas sin otro encargado: { $count } ({ $stores }). Allí
 admin-only-number-matches = Filas con el número de uno de sus artículos, pero con un nombre muy distinto: { $count }. Por ejemplo, «{ $theirs }» se tomaría por su artículo { $ours }. Si son números de un proveedor, no use esa columna.
 admin-still-on-sale = Precios rebajados que una promoción rebaja aún más: { $count }. Por ejemplo, { $name } a { $price } se vende por { $paid } con «{ $offers }».
 admin-tax-differs = { $name } recibe el impuesto «{ $tax }», que es { $one } en una tienda y { $other } en otra. Cada tienda cobra el suyo. Si no son para los mismos productos, publique un impuesto con otro identificador y use ese.
+admin-general-vat-differs = { $name } recibe el impuesto general de cada tienda, que es del { $one } en { $first } y del { $other } en { $second }. Para cobrar el mismo tipo en todas, añada un impuesto con ese tipo para todas las tiendas y elíjalo.
 admin-tax-missing = { $name } recibe el impuesto «{ $tax }», que falta en algunas tiendas ({ $count }). No podrán venderlo hasta que se publique o se añada ese impuesto.
 admin-brings-tax = { $name } lleva el impuesto de su tienda, { $tax } ({ $rate }), a todas las que no lo tienen. Seguirán los cambios de tipo de esa tienda. Si allí rigen otros tipos, asigne otro impuesto al artículo en esas tiendas.
 admin-charged-in = Estas tiendas lo cobrarían: { $stores }.

@@ -24,6 +24,7 @@ mod sent_taxes;
 mod slots;
 mod state;
 mod unreached;
+mod vat;
 mod views;
 mod withdrawal;
 

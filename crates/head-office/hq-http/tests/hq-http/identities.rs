@@ -10,6 +10,7 @@ mod dependents;
 mod deposits;
 mod equal_rates;
 mod examples;
+mod general_rates;
 mod kept_values;
 mod overrides;
 mod parity;
@@ -83,6 +84,8 @@ struct Shop {
     tax_percent: u8,
     /// The id that the store has given its general tax.
     general_tax: &'static str,
+    /// The standard tax of a store that charges VAT, in place of its sales tax.
+    standard_vat: Option<Record>,
     /// The thing that each of the store's own numbers and codes stands for.
     labels: BTreeMap<String, usize>,
     /// The number and the PIN of each of the store's own hires.
@@ -132,6 +135,7 @@ impl Shop {
             is_enrolled: false,
             tax_percent: 4 + id,
             general_tax: "standard",
+            standard_vat: None,
             labels: BTreeMap::new(),
             staff: Vec::new(),
             shipments: Vec::new(),
@@ -355,7 +359,9 @@ impl Shop {
         if self.is_enrolled || self.general_tax == "standard" {
             assert_eq!(
                 view.tax(&"standard".into()).map(Record::Tax),
-                Some(sales_tax(self.tax_percent))
+                self.standard_vat
+                    .clone()
+                    .or(Some(sales_tax(self.tax_percent)))
             );
         }
     }

@@ -18,6 +18,7 @@ use super::records::indexable_key;
 use super::scopes::PublishScope;
 use super::slots::{self, OwnWrite, ScopedWrite, Standing};
 use super::state::ScopeState;
+use super::vat::changes_general_vat;
 use crate::keyring::Keyring;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result, bail};
@@ -32,17 +33,14 @@ const OTHER_NAME_PERCENT_MAX: i128 = 50;
 /// The same for an item that only has the shipment's number and name.
 const SAME_NAME_PERCENT_MAX: i128 = 25;
 
-/// Returns the department and the tax without which a store cannot sell an item. The general tax is each store's own.
-/// Any other that the store has set up gets an id that is unique in the chain, also in `item`.
+/// Returns the department and the tax without which a store cannot sell an item. The general tax is each store's own,
+/// unless the item `keeps_vat`. Any other that the store has set up gets an id that is unique in the chain, also in `item`.
 /// A kit takes on the minimum age of its components, which may have one only in its own store.
-fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>> {
+fn prerequisites(item: &mut Item, source: &ScopeState<'_>, keeps_vat: bool) -> Result<Vec<Record>> {
     item.age_min = age_with_components(item, source);
 
     let mut records = Vec::from_iter(source.department(&item.department).map(Record::Department));
-    let Some(mut tax) = source
-        .tax(&item.tax)
-        .filter(|tax| tax.id.0 != TaxId::STANDARD)
-    else {
+    let Some(mut tax) = source.tax(&item.tax) else {
         return Ok(records);
     };
 
@@ -51,7 +49,8 @@ fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>
     let is_copied = own.contains(&tax) && admin::twin_of(&tax, &own).is_some();
     let is_only_tax = catalog::general_tax(&own) == Some(&tax)
         && !source.is_published(RecordSection::Taxes, &tax.id.0);
-    if is_copied || is_only_tax {
+    let is_general = tax.id.0 == TaxId::STANDARD || is_copied || is_only_tax;
+    if is_general && !keeps_vat {
         item.tax = TaxId::STANDARD.into();
         return Ok(records);
     }
@@ -64,6 +63,11 @@ fn prerequisites(item: &mut Item, source: &ScopeState<'_>) -> Result<Vec<Record>
     } else if let Some(store) = source.sample
         && own.contains(&tax)
     {
+        // Under its plain name, another store would take it for its own general tax.
+        if is_general {
+            tax.name = tax.name_with_rate();
+        }
+
         tax.id = tax.id.of_store(store.tag());
         item.tax = tax.id.clone();
     }
@@ -140,16 +144,17 @@ fn item_adoption(
     target: &ScopeState<'_>,
 ) -> Result<Vec<RecordWrite>> {
     let variants = other_variants(&item, source, target);
+    let keeps_vat = changes_general_vat(source, target)?;
 
     let mut needed = Vec::new();
     let mut adopted = Vec::new();
     for mut item in std::iter::once(item).chain(variants) {
-        needed.extend(prerequisites(&mut item, source)?);
+        needed.extend(prerequisites(&mut item, source, keeps_vat)?);
         let mut companions = companions(&item, source);
         companions.retain(|it| it.id.is_from_a_store() || !target.is_chains_item(&it.id));
 
         for mut companion in companions {
-            needed.extend(prerequisites(&mut companion, source)?);
+            needed.extend(prerequisites(&mut companion, source, keeps_vat)?);
 
             // Stores merge only the chain's items, and later changes reach only those.
             if !companion.archived && is_adoptable(&companion.id, source, target) {
@@ -395,6 +400,8 @@ fn missing_records(
     let sender = ScopeState::load(tx, &PublishScope::Store(arrival.from), now_ms)?;
     let receiver = ScopeState::load(tx, &PublishScope::Store(arrival.to), now_ms)?;
 
+    let keeps_vat = changes_general_vat(&sender, &receiver)?;
+
     let shipped = Vec::from_iter(arrival.items.iter().filter_map(|id| sender.item(id)));
     let linked = shipped.iter().flat_map(|it| companions(it, &sender));
 
@@ -428,7 +435,7 @@ fn missing_records(
         }
         give_up_taken_codes(&mut item, &receiver);
 
-        records.extend(prerequisites(&mut item, &sender)?);
+        records.extend(prerequisites(&mut item, &sender, keeps_vat)?);
         records.push(Record::Item(item));
     }
     records.retain(|record| receiver.find(record.key().0, &record.key().1).is_none());

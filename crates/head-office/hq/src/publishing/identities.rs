@@ -55,6 +55,7 @@ pub(super) fn review(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Ques
         merges::review_lasting_merges(&items, state)?,
         taxes::review_unreached_taxes(change, state)?,
         taxes::review_missing_general_tax(change, state)?,
+        taxes::review_general_vat(change, state)?,
         terms::review_uneven_defaults(change, state)?,
         terms::review_neighbors_in_stores(change, state)?,
         staff::review_last_manager(change, state)?,

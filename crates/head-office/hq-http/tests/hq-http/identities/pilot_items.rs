@@ -25,7 +25,7 @@ enum Sequel {
 }
 
 impl Run {
-    async fn move_to_the_west(&mut self, shop: usize) {
+    pub(super) async fn move_to_the_west(&mut self, shop: usize) {
         let actor = admin::Actor::unrestricted("Ada");
         let store = self.shops[shop].id();
         self.hq

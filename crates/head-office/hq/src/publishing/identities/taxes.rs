@@ -10,6 +10,7 @@ use itertools::Itertools;
 use super::{distinct, list, new_items};
 use crate::Result;
 use crate::publishing::state::ScopeState;
+use crate::publishing::vat::GeneralVat;
 
 /// Asks about each tax that items get, and that does not relate to prices as each store's general tax does.
 pub(super) fn review_inclusion(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
@@ -166,6 +167,43 @@ pub(super) fn review_missing_general_tax(
         count,
     };
     Ok((count > 0).then(|| question.note()))
+}
+
+/// Asks about items and categories that get each store's general tax, if that means different rates of VAT.
+pub(super) fn review_general_vat(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
+    let is_general = |tax: &TaxId| tax.0 == TaxId::STANDARD;
+    let example = change.records.iter().find_map(|record| match record {
+        Record::Item(item) if is_general(&item.tax) => {
+            let is_new = state.item(&item.id).is_none_or(|old| old.tax != item.tax);
+            is_new.then(|| item.description.clone())
+        }
+        Record::Settings(settings) => {
+            let (category, _) = settings.categories.iter().find(|(category, new)| {
+                let old = state.settings.categories.get(*category);
+                new.tax.as_ref().is_some_and(is_general) && old.is_none_or(|old| old.tax != new.tax)
+            })?;
+            Some(category.to_string())
+        }
+        _ => None,
+    });
+    let Some(name) = example else {
+        return Ok(None);
+    };
+
+    let all = GeneralVat::all(state)?;
+    let mut pairs = all.iter().array_combinations();
+    let conflict = pairs.find(|[one, other]| one.conflicts_with(other));
+
+    Ok(conflict.map(|[one, other]| {
+        let question = i18n::admin::GeneralVatDiffers {
+            name,
+            first: &one.store,
+            one: one.tax.rate,
+            second: &other.store,
+            other: other.tax.rate,
+        };
+        question.note()
+    }))
 }
 
 /// Returns each tax that a change gives to an item or to a category's new items, with the name of the first of those.
