@@ -405,6 +405,7 @@ items-tab-no-cost = Ohne EK
 items-tab-not-selling = Ohne Absatz
 items-tare = Tara in Gramm
 items-tax = Steuer
+items-general-tax = Allgemeine Steuer der jeweiligen Filiale
 items-tile-add = Kachel hinzufügen
 items-tile-earlier = Nach vorn
 items-tile-first = An den Anfang

@@ -405,6 +405,7 @@ items-tab-no-cost = No cost
 items-tab-not-selling = Not selling
 items-tare = Tare in grams
 items-tax = Tax
+items-general-tax = Each store’s general tax
 items-tile-add = Add tile
 items-tile-earlier = Move earlier
 items-tile-first = Move to the start

@@ -405,6 +405,7 @@ items-tab-no-cost = Sin coste
 items-tab-not-selling = Sin ventas
 items-tare = Tara en gramos
 items-tax = Impuesto
+items-general-tax = Impuesto general de cada tienda
 items-tile-add = Añadir botón
 items-tile-earlier = Mover antes
 items-tile-first = Mover al principio

@@ -405,6 +405,7 @@ items-tab-no-cost = Sans coût
 items-tab-not-selling = Sans ventes
 items-tare = Tare en grammes
 items-tax = Taxe
+items-general-tax = Taxe générale de chaque magasin
 items-tile-add = Ajouter une touche
 items-tile-earlier = Avancer
 items-tile-first = Placer en premier

@@ -22,7 +22,7 @@ use catalog::{Item, ItemCode, RecordId, TaxCategory, TaxId};
 use itertools::Itertools;
 use maud::{Markup, html};
 
-use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SiteRecords};
+use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SiteRecords, t};
 
 pub use find::{look_up, picked, picker, search};
 pub use photos::picture;
@@ -97,11 +97,18 @@ fn department_name<'a>(records: &'a SiteRecords, item: &'a Item) -> &'a str {
     department.map_or(&item.department.0, |it| &it.name)
 }
 
-fn tax_name<'a>(records: &'a SiteRecords, item: &'a Item) -> &'a str {
-    records
-        .taxes
-        .get(&item.tax)
-        .map_or(&item.tax.0, |tax| &tax.name)
+/// Returns whether an id stands for several stores' general taxes, which no one name or rate describes.
+fn is_each_stores_tax(cx: &Cx, id: &TaxId) -> bool {
+    id.0 == TaxId::STANDARD && cx.site.store_count > 1
+}
+
+fn tax_name(cx: &Cx, records: &SiteRecords, item: &Item) -> String {
+    if is_each_stores_tax(cx, &item.tax) {
+        return t!(cx, "items-general-tax");
+    }
+
+    let tax = records.taxes.get(&item.tax);
+    tax.map_or(&item.tax.0, |tax| &tax.name).clone()
 }
 
 fn view_url(cx: &Cx, item: &Item) -> String {
@@ -128,19 +135,25 @@ fn department_options(records: &SiteRecords) -> Vec<(String, String)> {
         .collect()
 }
 
-/// Lists the taxes to choose from. A tax that has several ids is listed once, as `current` if that is one of them.
+/// Lists the taxes to choose from. A tax that has several ids in a store is listed once, as `current` if that is one of them.
 fn tax_options(cx: &Cx, records: &SiteRecords, current: Option<&TaxId>) -> Vec<(String, String)> {
     let all = records.taxes.values().cloned().collect_vec();
     let is_listed = |tax: &&TaxCategory| match admin::twin_of(tax, &all) {
-        _ if Some(&tax.id) == current => true,
+        _ if Some(&tax.id) == current || cx.site.store_count > 1 => true,
         Some(twin) => Some(&twin.id) != current && tax.id.0 == TaxId::STANDARD,
         None => !cx.is_one_store() || tax.own_version(&all).is_none(),
     };
     let listed = all.iter().filter(is_listed).collect_vec();
 
     let label = |tax: &TaxCategory| {
+        if is_each_stores_tax(cx, &tax.id) {
+            return t!(cx, "items-general-tax");
+        }
+
         let rate = cx.locale.format_percent(tax.rate);
-        let is_namesake = |it: &&&TaxCategory| (&it.name, it.rate) == (&tax.name, tax.rate);
+        let is_namesake = |it: &&&TaxCategory| {
+            (&it.name, it.rate) == (&tax.name, tax.rate) && !is_each_stores_tax(cx, &it.id)
+        };
 
         if listed.iter().filter(is_namesake).count() > 1 {
             format!("{} ({rate}, {})", tax.name, tax.id)

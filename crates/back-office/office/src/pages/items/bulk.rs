@@ -135,7 +135,7 @@ impl BulkChange {
                 DataCell::text(cx.level_of(item, item.selling.min_stock_milli))
             }
             BulkChange::Department(_) => DataCell::text(super::department_name(records, item)),
-            BulkChange::Tax(_) => DataCell::text(super::tax_name(records, item)),
+            BulkChange::Tax(_) => DataCell::text(super::tax_name(cx, records, item)),
             BulkChange::Archived(_) => DataCell::label(
                 cx,
                 if item.archived {

@@ -140,7 +140,7 @@ fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
             "items-net-quantity",
             item.selling.net_quantity.map(|it| it.to_string()),
         ),
-        ("items-tax", Some(super::tax_name(records, item).to_owned())),
+        ("items-tax", Some(super::tax_name(cx, records, item))),
         (
             "items-min-stock",
             item.selling
