@@ -114,6 +114,7 @@ fn review_records(records: &[&Record], actor: &Actor, state: &dyn AdminState) ->
             Record::Tax(tax) if state.tax(&tax.id).is_none_or(|old| old.rate != tax.rate) => {
                 notes.extend(review_tax(&tax.name, tax.rate));
                 notes.extend(review_equal_rates(tax, records, state));
+                notes.extend(review_first_rate(tax, state));
             }
             Record::Promotion(new) if state.is_from_head_office(record) => {
                 notes.extend(review_chain_promotion(new, state))
@@ -242,6 +243,21 @@ fn review_tax(name: &str, rate: Rate) -> Option<Note> {
     }
     let is_low = (1..USUAL_TAX_MILLIONTHS_MIN).contains(&rate.millionths());
     is_low.then(|| admin::LowTax { name, rate }.note())
+}
+
+/// Asks about a tax that rises from zero, and does not relate to prices as the general tax does.
+fn review_first_rate(new: &TaxCategory, state: &dyn AdminState) -> Option<Note> {
+    if state.tax(&new.id)?.rate != Rate::ZERO {
+        return None;
+    }
+    let general = state.tax(&TaxId(catalog::default_tax(&state.taxes())?))?;
+
+    let mut example = None;
+    state.any_item(&mut |item| {
+        example = (item.tax == new.id && !item.archived).then(|| item.description.clone());
+        example.is_some()
+    });
+    review_tax_inclusion(&example?, new, &general)
 }
 
 /// Asks about a new rate that misses another tax with the old one.

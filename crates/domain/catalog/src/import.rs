@@ -52,7 +52,10 @@ use text::PlainTextReader;
 pub use balances::{BalanceOwner, ImportedBalance, OPENING_BALANCE_MAX};
 pub use header::HeaderFault;
 pub use locations::ALL_LOCATIONS;
-pub use merge::{ImportSummary, ImportedStock, Merger, default_tax, general_tax, merge_settings};
+pub use merge::{
+    ImportSummary, ImportedStock, Merger, default_tax, general_tax, merge_settings,
+    usually_includes_tax,
+};
 pub use patch::RowPatch;
 pub use plan::{FilePart, ImportPlan, ImportReport};
 pub use words::slugify;

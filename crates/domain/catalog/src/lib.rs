@@ -61,7 +61,7 @@ pub use import::{
     ALL_LOCATIONS, BalanceOwner, ColumnMap, ColumnMapping, FileLayout, FilePart, HeaderFault,
     Import, ImportKind, ImportPlan, ImportProblem, ImportReport, ImportSummary, ImportedBalance,
     ImportedStock, Merger, OPENING_BALANCE_MAX, PinHasher, RowPatch, START_TIMES_MAX, default_tax,
-    general_tax, merge_settings, slugify,
+    general_tax, merge_settings, slugify, usually_includes_tax,
 };
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,

@@ -32,7 +32,7 @@ use crate::{
 };
 
 pub use known_items::ImportedStock;
-pub use tax_names::{default_tax, general_tax};
+pub use tax_names::{default_tax, general_tax, usually_includes_tax};
 
 /// The department for items that do not specify one.
 pub(super) const OTHER_DEPARTMENT: &str = "Other";

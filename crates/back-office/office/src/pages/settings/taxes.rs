@@ -161,9 +161,15 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
 
     let percent = |rate: Rate| cx.locale.format_decimal(rate).replace('%', "");
     let parts = old.map_or(&[][..], |it| &it.parts);
-    let is_included = old
-        .or(records.taxes.values().max_by_key(|it| it.rate))
-        .is_some_and(|it| it.included);
+
+    // It has never mattered whether a rate of zero is included.
+    let mut taxes = old
+        .into_iter()
+        .chain(records.taxes.values().max_by_key(|it| it.rate));
+    let model = taxes.find(|it| it.rate != Rate::ZERO);
+    let is_included = model.map_or(catalog::usually_includes_tax(cx.currency()), |it| {
+        it.included
+    });
 
     // Nothing is chosen at first, because the wrong choice would charge this rate on other goods.
     let mut purposes = missing_taxes(cx, &records);

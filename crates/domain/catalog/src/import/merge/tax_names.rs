@@ -318,10 +318,13 @@ impl Merger {
             .iter()
             .filter(|tax| tax.rate != Rate::ZERO && inclusion_from_name(&tax.id.0).is_none());
         let like = plain.min_by_key(|tax| tax.id.0 != STANDARD);
-        like.map_or(!matches!(patch.currency.code(), "USD" | "CAD"), |tax| {
-            tax.included
-        })
+        like.map_or(usually_includes_tax(patch.currency), |tax| tax.included)
     }
+}
+
+/// Returns whether shelf prices in a currency include tax by custom.
+pub fn usually_includes_tax(currency: money::Currency) -> bool {
+    !matches!(currency.code(), "USD" | "CAD")
 }
 
 /// Converts the name of a row's tax to an id. Rejects a small decimal number as ambiguous: 0.07 could mean 7%

@@ -115,3 +115,24 @@ async fn the_general_tax_is_questioned_unless_it_is_one_vat_rate() {
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_rate_that_rises_from_zero_is_questioned_if_it_comes_on_top_of_prices() {
+    for included in [true, false] {
+        with_chain_and_tax(0, vat("standard", 19), async |run| {
+            let food = |percent, included| {
+                let tax = testkit::journals::tax("food", "Food", Rate::from_percent(percent));
+                let tax = catalog::TaxCategory { included, ..tax };
+                PublishRequest::new("Ada", vec![Record::Tax(tax)])
+            };
+            run.submit(food(0, false)).await.unwrap();
+            let file = "item_id,description,price,tax\n80,Thing 9,2.40,food";
+            run.publish(file.to_owned()).await.unwrap();
+
+            run.submit(food(5, included)).await.unwrap();
+            let is_asked = run.questions.contains("pay more than the price");
+            assert_eq!(is_asked, !included, "{}", run.questions);
+        })
+        .await;
+    }
+}
