@@ -1,4 +1,4 @@
-//! Finds stores under one law whose general taxes are different rates of VAT.
+//! Finds stores under one law that charge different rates of VAT for one tax.
 //!
 //! `standard` means each store's general tax. That suits sales taxes, which differ from town to town. VAT depends on the
 //! goods instead, so a bakery's general tax may be the reduced rate while the boutique next door has the standard rate.
@@ -6,23 +6,24 @@
 use std::sync::Arc;
 
 use admin::AdminState;
-use catalog::{Settings, TaxCategory};
+use catalog::{Reference, Settings, TaxCategory, TaxId};
 use itertools::Itertools;
 
 use super::state::ScopeState;
 use crate::Result;
 
-/// A store's general tax, if it is included in prices.
-pub(super) struct GeneralVat {
+/// A store's version of a tax, if that is included in prices.
+#[derive(Clone)]
+pub(super) struct StoreVat {
     pub store: String,
     pub tax: TaxCategory,
     region: String,
     settings: Arc<Settings>,
 }
 
-impl GeneralVat {
+impl StoreVat {
     /// Returns that of each store in a scope.
-    pub fn all(state: &ScopeState<'_>) -> Result<Vec<GeneralVat>> {
+    fn all(id: &TaxId, state: &ScopeState<'_>) -> Result<Vec<StoreVat>> {
         if !state.taxes().iter().any(|tax| tax.included) {
             return Ok(Vec::new());
         }
@@ -30,12 +31,17 @@ impl GeneralVat {
         let mut all = Vec::new();
         for store in &state.stores {
             let own = state.of_store(store.store)?;
-            let taxes = own.general_tax_candidates()?;
+            let tax = if id.0 == TaxId::STANDARD {
+                catalog::general_tax(&own.general_tax_candidates()?).cloned()
+            } else {
+                own.tax(id)
+            };
+            own.check()?;
 
-            if let Some(tax) = catalog::general_tax(&taxes).filter(|tax| tax.included) {
-                all.push(GeneralVat {
+            if let Some(tax) = tax.filter(|tax| tax.included) {
+                all.push(StoreVat {
                     store: store.name.clone(),
-                    tax: tax.clone(),
+                    tax,
                     region: store.region.clone(),
                     settings: own.settings,
                 });
@@ -46,7 +52,7 @@ impl GeneralVat {
 
     /// Returns whether the two stores are under one law, and still have different rates. Islands with a VAT of their own
     /// are recognized by their region.
-    pub fn conflicts_with(&self, other: &GeneralVat) -> bool {
+    fn conflicts_with(&self, other: &StoreVat) -> bool {
         let countries = [self, other].map(|it| it.settings.country);
 
         self.tax.rate != other.tax.rate
@@ -56,15 +62,28 @@ impl GeneralVat {
     }
 }
 
+/// Returns two of a scope's stores whose rates for a tax conflict.
+pub(super) fn find_vat_conflict(
+    id: &TaxId,
+    state: &ScopeState<'_>,
+) -> Result<Option<[StoreVat; 2]>> {
+    let all = StoreVat::all(id, state)?;
+    let mut pairs = all.iter().array_combinations();
+    let conflict = pairs.find(|[one, other]| one.conflicts_with(other));
+
+    Ok(conflict.map(|pair| pair.map(Clone::clone)))
+}
+
 /// Returns whether `standard` would give the items of the store `source` another rate of VAT somewhere in `target`.
 pub(super) fn changes_general_vat(
     source: &ScopeState<'_>,
     target: &ScopeState<'_>,
 ) -> Result<bool> {
-    let Some(own) = GeneralVat::all(source)?.pop() else {
+    let standard = TaxId::STANDARD.into();
+    let Some(own) = StoreVat::all(&standard, source)?.pop() else {
         return Ok(false);
     };
 
-    let others = GeneralVat::all(target)?;
+    let others = StoreVat::all(&standard, target)?;
     Ok(others.iter().any(|other| own.conflicts_with(other)))
 }

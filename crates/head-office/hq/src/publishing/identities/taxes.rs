@@ -10,7 +10,7 @@ use itertools::Itertools;
 use super::{distinct, list, new_items};
 use crate::Result;
 use crate::publishing::state::ScopeState;
-use crate::publishing::vat::GeneralVat;
+use crate::publishing::vat::find_vat_conflict;
 
 /// Asks about each tax that items get, and that does not relate to prices as each store's general tax does.
 pub(super) fn review_inclusion(change: &Change, state: &ScopeState<'_>) -> Result<Vec<Note>> {
@@ -190,10 +190,7 @@ pub(super) fn review_general_vat(change: &Change, state: &ScopeState<'_>) -> Res
         return Ok(None);
     };
 
-    let all = GeneralVat::all(state)?;
-    let mut pairs = all.iter().array_combinations();
-    let conflict = pairs.find(|[one, other]| one.conflicts_with(other));
-
+    let conflict = find_vat_conflict(&TaxId::STANDARD.into(), state)?;
     Ok(conflict.map(|[one, other]| {
         let question = i18n::admin::GeneralVatDiffers {
             name,
