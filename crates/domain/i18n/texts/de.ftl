@@ -1263,6 +1263,7 @@ admin-only-number-matches = Zeilen mit der Nummer eines Ihrer Artikel, aber eine
 admin-still-on-sale = Gesenkte Preise, die eine Aktion weiter senkt: { $count }. Zum Beispiel kostet { $name } statt { $price } mit „{ $offers }“ nur { $paid }.
 admin-tax-differs = { $name } erhält die Steuer „{ $tax }“, die in einer Filiale { $one } und in einer anderen { $other } ist. Jede Filiale berechnet ihre eigene. Falls diese nicht für dieselben Waren gedacht sind, veröffentlichen Sie eine Steuer mit neuer Kennung und verwenden Sie diese.
 admin-general-vat-differs = { $name } erhält die allgemeine Steuer jeder Filiale: { $one } in { $first } und { $other } in { $second }. Um überall denselben Satz zu berechnen, legen Sie für alle Filialen eine Steuer mit diesem Satz an und wählen Sie diese.
+admin-vat-differs = { $name } erhält die Steuer { $tax }, deren Satz in { $first } { $one } und in { $second } { $other } beträgt. Wenn einer davon falsch ist, speichern Sie den richtigen Satz für alle Filialen.
 admin-tax-missing = { $name } erhält die Steuer „{ $tax }“, die einigen Filialen fehlt ({ $count }). Sie können den Artikel erst verkaufen, wenn diese Steuer veröffentlicht oder angelegt ist.
 admin-brings-tax = { $name } bringt die Steuer seiner Filiale, { $tax } ({ $rate }), in jede Filiale, der sie fehlt. Ändert seine Filiale den Satz, gilt das auch dort. Gelten dort andere Sätze, geben Sie dem Artikel dort eine andere Steuer.
 admin-charged-in = Diese Filialen würden sie berechnen: { $stores }.

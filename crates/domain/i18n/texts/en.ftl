@@ -1294,6 +1294,7 @@ admin-only-number-matches = Rows that have the number of one of your items, but 
 admin-still-on-sale = Lowered prices that a promotion lowers further: { $count }. For example, { $name } at { $price } sells for { $paid } with “{ $offers }”.
 admin-tax-differs = { $name } gets the tax “{ $tax }”, which is { $one } in one store and { $other } in another. Each store charges its own. If those are not meant for the same goods, publish a tax with a new id, and use that.
 admin-general-vat-differs = { $name } gets each store’s general tax, which is { $one } in { $first } and { $other } in { $second }. To charge one rate everywhere, add a tax with that rate for all stores, and choose it.
+admin-vat-differs = { $name } gets the tax { $tax }, whose rate is { $one } in { $first } and { $other } in { $second }. If one of those is wrong, save the right rate for all stores.
 admin-tax-missing = { $name } gets the tax “{ $tax }”, which some stores lack ({ $count }). They cannot sell it until that tax is published or added.
 admin-brings-tax = { $name } brings its store’s tax, { $tax } ({ $rate }), to every store that lacks it. They will follow that store’s changes of the rate. If other rates are due there, give the item another tax in those stores.
 admin-charged-in = These stores would charge it: { $stores }.

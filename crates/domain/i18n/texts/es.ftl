@@ -1263,6 +1263,7 @@ admin-only-number-matches = Filas con el número de uno de sus artículos, pero 
 admin-still-on-sale = Precios rebajados que una promoción rebaja aún más: { $count }. Por ejemplo, { $name } a { $price } se vende por { $paid } con «{ $offers }».
 admin-tax-differs = { $name } recibe el impuesto «{ $tax }», que es { $one } en una tienda y { $other } en otra. Cada tienda cobra el suyo. Si no son para los mismos productos, publique un impuesto con otro identificador y use ese.
 admin-general-vat-differs = { $name } recibe el impuesto general de cada tienda, que es del { $one } en { $first } y del { $other } en { $second }. Para cobrar el mismo tipo en todas, añada un impuesto con ese tipo para todas las tiendas y elíjalo.
+admin-vat-differs = { $name } recibe el impuesto { $tax }, cuyo tipo es del { $one } en { $first } y del { $other } en { $second }. Si uno de ellos es incorrecto, guarde el tipo correcto para todas las tiendas.
 admin-tax-missing = { $name } recibe el impuesto «{ $tax }», que falta en algunas tiendas ({ $count }). No podrán venderlo hasta que se publique o se añada ese impuesto.
 admin-brings-tax = { $name } lleva el impuesto de su tienda, { $tax } ({ $rate }), a todas las que no lo tienen. Seguirán los cambios de tipo de esa tienda. Si allí rigen otros tipos, asigne otro impuesto al artículo en esas tiendas.
 admin-charged-in = Estas tiendas lo cobrarían: { $stores }.

@@ -1263,6 +1263,7 @@ admin-only-number-matches = Lignes portant le numéro d’un de vos articles, ma
 admin-still-on-sale = Prix baissés qu’une promotion réduit encore : { $count }. Par exemple, { $name } à { $price } se vend { $paid } avec « { $offers } ».
 admin-tax-differs = { $name } reçoit la taxe « { $tax } », qui est { $one } dans un magasin et { $other } dans un autre. Chaque magasin applique la sienne. Si elles ne visent pas les mêmes produits, publiez une taxe avec un nouvel identifiant et utilisez-la.
 admin-general-vat-differs = { $name } reçoit la taxe générale de chaque magasin, soit { $one } à { $first } et { $other } à { $second }. Pour appliquer le même taux partout, ajoutez une taxe à ce taux pour tous les magasins et choisissez-la.
+admin-vat-differs = { $name } reçoit la taxe { $tax }, dont le taux est de { $one } à { $first } et de { $other } à { $second }. Si l’un d’eux est faux, enregistrez le bon taux pour tous les magasins.
 admin-tax-missing = { $name } reçoit la taxe « { $tax } », absente de certains magasins ({ $count }). Ils ne pourront le vendre qu’une fois cette taxe publiée ou ajoutée.
 admin-brings-tax = { $name } apporte la taxe de son magasin, { $tax } ({ $rate }), à tous ceux qui ne l’ont pas. Ils suivront les changements de taux de ce magasin. Si d’autres taux s’y appliquent, donnez-lui une autre taxe dans ces magasins.
 admin-charged-in = Ces magasins l’appliqueraient : { $stores }.

@@ -136,3 +136,37 @@ async fn a_rate_that_rises_from_zero_is_questioned_if_it_comes_on_top_of_prices(
         .await;
     }
 }
+
+#[tokio::test]
+async fn a_reduced_vat_is_questioned_if_one_store_under_the_same_law_has_changed_it() {
+    for case @ (is_published, editor, has_own_region) in
+        iproduct!([true, false], [0, 1], [true, false])
+    {
+        with_chain_and_tax(0, vat("standard", 19), async |run| {
+            run.start_with_grocery(GROCERY_IDS[0]).await;
+            if has_own_region {
+                run.move_to_the_west(editor).await;
+            }
+
+            if is_published {
+                let request = PublishRequest::new("Ada", vec![vat("food", 10)]);
+                run.submit(request).await.unwrap();
+            } else {
+                for shop in &mut run.shops {
+                    shop.edit(Edit::new("owner", vec![vat("food", 10)]), run.now_ms);
+                }
+            }
+            run.sync_all().await;
+
+            run.shops[editor].edit(Edit::new("owner", vec![vat("food", 5)]), run.now_ms);
+            run.sync_all().await;
+
+            let file = "item_id,description,price,tax\n80,Thing 9,2.50,food";
+            run.publish(file.to_owned()).await.unwrap();
+
+            let is_asked = run.questions.contains("whose rate is");
+            assert_eq!(is_asked, !has_own_region, "{case:?}: {}", run.questions);
+        })
+        .await;
+    }
+}

@@ -388,6 +388,16 @@ pub(super) fn review_local_taxes(change: &Change, state: &ScopeState<'_>) -> Res
                 }
                 .note(),
             );
+        } else if let Some([one, other]) = find_vat_conflict(tax, state)? {
+            let question = i18n::admin::VatDiffers {
+                name,
+                tax: &one.tax.name,
+                first: &one.store,
+                one: one.tax.rate,
+                second: &other.store,
+                other: other.tax.rate,
+            };
+            notes.push(question.note());
         }
         if missing > 0 {
             notes.push(
