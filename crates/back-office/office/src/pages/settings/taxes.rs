@@ -30,11 +30,18 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
     };
 
     for tax in records.taxes.values() {
-        let note = if tax.included {
+        let mut note = if tax.included {
             t!(cx, "settings-tax-included")
         } else {
             t!(cx, "settings-tax-added")
         };
+
+        // Questions and files tell such taxes apart by their ids.
+        let is_namesake = |other: &TaxCategory| other.id != tax.id && other.name == tax.name;
+        if records.taxes.values().any(is_namesake) {
+            note = format!("{note} · {}", tax.id);
+        }
+
         table.row([
             DataCell::text(&tax.name)
                 .link(&cx.link_to("/settings/tax", &tax.id.0))
