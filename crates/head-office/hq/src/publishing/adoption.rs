@@ -44,6 +44,10 @@ fn prerequisites(item: &mut Item, source: &ScopeState<'_>, keeps_vat: bool) -> R
         return Ok(records);
     };
 
+    if tax.id.0 == TaxId::STANDARD && !keeps_vat {
+        return Ok(records);
+    }
+
     // A store that joins with its general tax under another id gets a copy of it as its standard tax.
     let own = source.general_tax_candidates()?;
     let is_copied = own.contains(&tax) && admin::twin_of(&tax, &own).is_some();
