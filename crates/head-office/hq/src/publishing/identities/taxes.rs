@@ -171,26 +171,12 @@ pub(super) fn review_missing_general_tax(
 
 /// Asks about items and categories that get each store's general tax, if that means different rates of VAT.
 pub(super) fn review_general_vat(change: &Change, state: &ScopeState<'_>) -> Result<Option<Note>> {
-    let is_general = |tax: &TaxId| tax.0 == TaxId::STANDARD;
-    let example = change.records.iter().find_map(|record| match record {
-        Record::Item(item) if is_general(&item.tax) => {
-            let is_new = state.item(&item.id).is_none_or(|old| old.tax != item.tax);
-            is_new.then(|| item.description.clone())
-        }
-        Record::Settings(settings) => {
-            let (category, _) = settings.categories.iter().find(|(category, new)| {
-                let old = state.settings.categories.get(*category);
-                new.tax.as_ref().is_some_and(is_general) && old.is_none_or(|old| old.tax != new.tax)
-            })?;
-            Some(category.to_string())
-        }
-        _ => None,
-    });
-    let Some(name) = example else {
+    let standard = TaxId::STANDARD.into();
+    let Some(name) = named_taxes(change, state).remove(&standard) else {
         return Ok(None);
     };
 
-    let conflict = find_vat_conflict(&TaxId::STANDARD.into(), state)?;
+    let conflict = find_vat_conflict(&standard, state)?;
     Ok(conflict.map(|[one, other]| {
         let question = i18n::admin::GeneralVatDiffers {
             name,
@@ -209,8 +195,7 @@ fn named_taxes(change: &Change, state: &ScopeState<'_>) -> BTreeMap<TaxId, Strin
     for record in &change.records {
         match record {
             Record::Item(item)
-                if item.tax.0 != TaxId::STANDARD
-                    && !named.contains_key(&item.tax)
+                if !named.contains_key(&item.tax)
                     && state.item(&item.id).is_none_or(|old| old.tax != item.tax) =>
             {
                 named.insert(item.tax.clone(), item.description.clone());
