@@ -770,6 +770,7 @@ reports-total = Summe
 reports-transactions = Belege
 reports-uncosted = In der Marge fehlen { $amount } Umsatz mit Artikeln ohne Einkaufspreis.
 reports-unverified = Ungeprüfte Beträge
+reports-discounted = Manuelle Rabatte
 reports-voids = Stornos
 reports-week = Woche
 

@@ -770,6 +770,7 @@ reports-total = Total
 reports-transactions = Transactions
 reports-uncosted = The margin leaves out { $amount } in sales of items without a cost.
 reports-unverified = Unverified value
+reports-discounted = Manual discounts
 reports-voids = Voids
 reports-week = Week
 

@@ -770,6 +770,7 @@ reports-total = Total
 reports-transactions = Transacciones
 reports-uncosted = El margen excluye { $amount } en ventas de artículos sin costo.
 reports-unverified = Importes sin verificar
+reports-discounted = Descuentos manuales
 reports-voids = Anulaciones
 reports-week = Semana
 

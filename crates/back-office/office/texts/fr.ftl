@@ -770,6 +770,7 @@ reports-total = Total
 reports-transactions = Transactions
 reports-uncosted = La marge exclut { $amount } de ventes d’articles sans coût.
 reports-unverified = Montants non vérifiés
+reports-discounted = Remises manuelles
 reports-voids = Annulations
 reports-week = Semaine
 

@@ -107,6 +107,14 @@ impl Line {
         }
     }
 
+    /// Returns the unit price that promotions and taxes start from. It is below [`Line::exact_price`] if an employee
+    /// has lowered the price.
+    pub fn selling_price(&self) -> UnitPrice {
+        self.detail
+            .lowered_price
+            .map_or(self.exact_price(), Into::into)
+    }
+
     pub fn set_price(&mut self, price: UnitPrice) {
         self.unit_price = price.ceiling;
         self.detail.price_excess = price.excess;
@@ -126,6 +134,10 @@ pub struct LineDetail {
     /// The hundredths of a minor unit by which the unit price was rounded up: 50 for a price of 0.035.
     #[serde(skip_serializing_if = "is_default")]
     pub price_excess: u8,
+    /// The unit price that an employee has set below the regular one. The line keeps its regular price, and the
+    /// difference is a discount.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lowered_price: Option<Money>,
     /// Whether a promotion added this line as a free gift.
     #[serde(skip_serializing_if = "is_default")]
     pub free_gift: bool,
@@ -301,7 +313,15 @@ by_topic! {
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 reason: Option<Box<OverrideReason>>,
             },
-            PriceOverridden { cart: CartId, line: u32, unit_price: Money, reason: OverrideReason },
+            PriceOverridden {
+                cart: CartId,
+                line: u32,
+                unit_price: Money,
+                /// The price before any override, if it is higher than `unit_price`.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                regular: Option<UnitPrice>,
+                reason: OverrideReason,
+            },
             LineVoided { cart: CartId, line: u32 },
             /// The quantities of `lines` moved to an equal line. Nothing left the sale, so this is not a void.
             LinesMerged { cart: CartId, lines: Vec<u32>, into: u32 },

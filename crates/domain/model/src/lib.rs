@@ -115,7 +115,7 @@ pub use reservation::{
 pub use returns::{
     ReturnBasis, ReturnOrigin, Returner, SoldReceipt, UnreceiptedReturn, unreceipted_refund,
 };
-pub use rows::{Offer, Row, Rows, manual_discount_number, rows};
+pub use rows::{Offer, Row, Rows, is_manual_discount, manual_discount_number, rows};
 pub use status_change::{LaneCondition, LaneContactState, ModeKind, PeerLink, StatusChange};
 pub use stock::{
     COUNT_LANES_MAX, CUSTOM_AMOUNT_ID, ChainStore, DeliveryNoteScans, EnteredStockLine, KitTax,

@@ -22,7 +22,7 @@ pub struct LineTotal {
     /// The tax on `extended - discount`, and on the deposit if the store taxes deposits. The tax category
     /// determines whether the tax is added to the price or included in it.
     pub tax: Money,
-    /// Each promotion's discount on this line, as positive amounts ordered by promotion id. They add up to
+    /// Each promotion's discount on this line, as positive amounts. They add up to
     /// `discount`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub promotions: Vec<PromotionTotal>,
@@ -57,6 +57,22 @@ pub struct PromotionTotal {
     /// Whether several items can earn the discount together, so that a line's part is only an allocation.
     #[serde(default, skip_serializing_if = "is_default")]
     pub shared: bool,
+}
+
+impl PromotionTotal {
+    /// The promotion id under which reports list the prices that employees have lowered.
+    pub const LOWERED_PRICE: &str = "manual-price";
+
+    pub fn lowered_price(amount: Money) -> PromotionTotal {
+        PromotionTotal {
+            promotion: PromotionTotal::LOWERED_PRICE.to_owned(),
+            name: "Price override".to_owned(),
+            amount,
+            times: 0,
+            funded_by: None,
+            shared: false,
+        }
+    }
 }
 
 /// Loyalty points awarded by a promotion.

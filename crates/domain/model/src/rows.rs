@@ -57,11 +57,16 @@ pub fn manual_discount_number(promotion: &str) -> Option<u32> {
     promotion.strip_prefix("manual-")?.parse().ok()
 }
 
+/// Returns whether an employee gave the discount with this promotion id, directly or by lowering a price.
+pub fn is_manual_discount(promotion: &str) -> bool {
+    promotion == PromotionTotal::LOWERED_PRICE || manual_discount_number(promotion).is_some()
+}
+
 impl Offer {
     /// Returns the promotion's name, or a label such as `Discount 20%`. The reason for a manual discount is for
     /// the store's records, not for the customer.
     pub fn label(&self, locale: Locale) -> String {
-        if manual_discount_number(&self.id).is_none() {
+        if !is_manual_discount(&self.id) {
             return self.name.clone();
         }
 
@@ -200,7 +205,8 @@ pub fn rows<'a>(
     sale_wide.retain(|offer| {
         let has_part = |row: &&Row| row.offers.iter().any(|part| part.is_same(offer));
         let count = rows.iter().filter(has_part).count();
-        count >= SALE_WIDE_ROWS_MIN || (offer.is_shared && count > 1)
+        let is_wide = count >= SALE_WIDE_ROWS_MIN || (offer.is_shared && count > 1);
+        is_wide && offer.id != PromotionTotal::LOWERED_PRICE
     });
     for row in &mut rows {
         row.offers

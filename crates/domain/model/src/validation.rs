@@ -122,7 +122,14 @@ fn check_cart(cart: &Cart) -> Result<Option<Currency>, InvalidData> {
     InvalidData::unless(is_ordered, "its lines are out of order")?;
     lines.iter().try_for_each(check_line)?;
     let sold = lines.iter().filter(|line| line.detail.returned.is_none());
-    let prices = sold.flat_map(|line| [Some(line.unit_price), line.deposit, line.detail.floor]);
+    let prices = sold.flat_map(|line| {
+        [
+            Some(line.unit_price),
+            line.deposit,
+            line.detail.floor,
+            line.detail.lowered_price,
+        ]
+    });
     let discounts = cart.terms.discounts.iter().map(|one| match one.value {
         DiscountValue::Amount(amount) => Some(amount),
         DiscountValue::Percent(_) => None,
@@ -138,7 +145,12 @@ fn check_line(line: &Line) -> Result<(), InvalidData> {
     InvalidData::unless(is_whole, "a line has a fraction of a piece")?;
     let is_in_range = Line::is_cost_in_range(quantity, line.unit_price, line.deposit);
     InvalidData::unless(is_in_range, "a line's price is too large")?;
-    InvalidData::unless(line.exact_price().is_valid(), "a line's price is invalid")?;
+    let is_lower =
+        (line.detail.lowered_price).is_none_or(|price| price.minor() < line.unit_price.minor());
+    InvalidData::unless(
+        line.exact_price().is_valid() && is_lower,
+        "a line's price is invalid",
+    )?;
     let kit_taxes = &line.detail.kit_taxes;
     let mut taxes = kit_taxes.iter().map(|one| &one.tax).chain([&line.tax]);
     let has_few_parts = kit_taxes.len() <= catalog::SellingOptions::PARTS_MAX

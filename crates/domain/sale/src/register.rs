@@ -293,10 +293,12 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
         CartEvent::PriceOverridden {
             line,
             unit_price,
+            regular,
             reason,
             ..
         } => edit_line(cart, *line, |line| {
-            line.set_price((*unit_price).into());
+            line.set_price(regular.unwrap_or((*unit_price).into()));
+            line.detail.lowered_price = regular.map(|_| *unit_price);
             line.price_override = Some(reason.clone());
         }),
         CartEvent::LineVoided { line, .. } => edit_line(cart, *line, |line| line.voided = true),

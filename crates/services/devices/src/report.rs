@@ -159,7 +159,7 @@ impl ReportWriter<'_> {
     fn write_promotions(&mut self, promotions: &Sums) {
         let mut named = Sums::new();
         for (id, sum) in promotions {
-            let name = if model::manual_discount_number(id).is_some() {
+            let name = if model::is_manual_discount(id) {
                 printout::MANUAL_DISCOUNTS.text(self.locale)
             } else if id == model::KeptPrices::PROMOTION_ID {
                 i18n::register::EARLIER_PRICE.text(self.locale)

@@ -450,7 +450,7 @@ impl PosLog {
         self.text_with("Description", &[("TypeCode", "Short")], &line.description);
         let unit = unit(line);
         self.unit_price("RegularSalesUnitPrice", line.exact_price(), unit);
-        self.unit_price("ActualSalesUnitPrice", line.exact_price(), unit);
+        self.unit_price("ActualSalesUnitPrice", line.selling_price(), unit);
         if let Some(total) = total {
             self.amount("ExtendedAmount", total.net());
             if !total.discount.is_zero() {
@@ -498,11 +498,13 @@ impl PosLog {
             self.open_as("RetailPriceModifier", "MethodCode", "PriceOverride");
             self.text("SequenceNumber", number);
             number += 1;
-            self.unit_price("NewPrice", line.exact_price(), unit(line));
+            self.unit_price("NewPrice", line.selling_price(), unit(line));
             self.text("ReasonCode", &set.reason);
             self.close();
         }
         let promotions = total.iter().flat_map(|total| &total.promotions);
+        let promotions =
+            promotions.filter(|part| part.promotion != model::PromotionTotal::LOWERED_PRICE);
         for part in promotions.filter(|part| !part.amount.is_zero()) {
             self.open_as("RetailPriceModifier", "MethodCode", "Promotion");
             self.text("SequenceNumber", number);

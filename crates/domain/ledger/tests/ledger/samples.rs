@@ -701,6 +701,7 @@ fn sale_events() -> Vec<Event> {
             cart,
             line: 1,
             unit_price: usd(500),
+            regular: Some(usd(600).into()),
             reason: reason("dented tin"),
         },
         CartEvent::TaxOverridden {

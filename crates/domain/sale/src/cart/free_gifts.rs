@@ -133,7 +133,7 @@ fn is_free(
         own.number == line
             && total.discount
                 >= own
-                    .exact_price()
+                    .selling_price()
                     .for_quantity(money::Quantity::ONE, money::Rounding::HalfUp)
             && by.is_none_or(gave)
     })

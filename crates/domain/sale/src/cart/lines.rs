@@ -73,7 +73,7 @@ impl Decider<'_> {
             if found.price_override.is_some() {
                 self.require(Permission::OverridePrice)?;
                 let cost = |price: UnitPrice| price.for_quantity(quantity, Rounding::HalfUp);
-                let off = cost(regular_price(cart, found, self.ctx)) - cost(found.exact_price());
+                let off = cost(regular_price(cart, found, self.ctx)) - cost(found.selling_price());
                 self.check_limit(off, |limits| limits.price_off_minor)?;
             }
             if found.detail.tax_override.is_some() {
@@ -116,15 +116,16 @@ impl Decider<'_> {
         let unit_price = parse_amount(unit_price, found.unit_price)?;
         check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::bad_amount)?;
 
-        let regular =
-            regular_price(cart, found, self.ctx).for_quantity(found.quantity, Rounding::HalfUp);
-        let off = regular - unit_price.for_quantity(found.quantity, Rounding::HalfUp);
+        let regular = regular_price(cart, found, self.ctx);
+        let off = regular.for_quantity(found.quantity, Rounding::HalfUp)
+            - unit_price.for_quantity(found.quantity, Rounding::HalfUp);
         self.check_limit(off, |limits| limits.price_off_minor)?;
 
         Ok(vec![Event::Cart(CartEvent::PriceOverridden {
             cart: cart.id,
             line,
             unit_price,
+            regular: (unit_price < regular.ceiling).then_some(regular),
             reason: self.operator.override_reason(reason)?,
         })])
     }
@@ -189,7 +190,7 @@ fn merge_row(cart: &Cart, line: u32) -> Decision {
 
 /// Returns a line's regular price per piece or kilogram.
 fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> UnitPrice {
-    if line.price_override.is_none() {
+    if line.price_override.is_none() || line.detail.lowered_price.is_some() {
         return line.exact_price();
     }
 

@@ -179,6 +179,13 @@ pub fn price_cart(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Cur
     let kept = kept_prices::apply(cart, sold.iter_mut().map(|(_, total)| total));
     totals.promotions.extend(kept);
     kit_taxes::assess_tax(cart, &mut sold, at);
+    if let Some(sum) = sold
+        .iter_mut()
+        .filter_map(|(line, total)| book_lowered_price(line, total))
+        .reduce(|sum, off| sum + off)
+    {
+        totals.promotions.push(PromotionTotal::lowered_price(sum));
+    }
 
     let mut sold = sold.into_iter().map(|(_, total)| total);
     for line in &live {
@@ -206,6 +213,27 @@ pub fn price_cart(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Cur
         "taxes stay sorted by key"
     );
     totals
+}
+
+/// Restates a line with a lowered price as its regular price less a discount, which changes neither its net price nor
+/// its tax. Returns that discount.
+fn book_lowered_price(line: &Line, total: &mut LineTotal) -> Option<Money> {
+    line.detail.lowered_price?;
+
+    let regular = line
+        .exact_price()
+        .for_quantity(line.quantity, Rounding::HalfUp);
+    let off = regular - total.extended;
+    if off.minor() <= 0 {
+        return None;
+    }
+
+    total.extended = regular;
+    total.discount += off;
+    total
+        .promotions
+        .insert(0, PromotionTotal::lowered_price(off));
+    Some(off)
 }
 
 fn coupon_codes(coupons: Vec<NextCoupon>) -> Vec<String> {
@@ -293,7 +321,7 @@ fn basket_line(line: &Line) -> BasketLine {
             line.item.clone(),
             line.department.clone(),
             line.quantity,
-            line.exact_price(),
+            line.selling_price(),
         )
     }
 }

@@ -358,7 +358,7 @@ impl<'a> DryRun<'a> {
         let new = self.after.as_ref()?.cart.line(number)?;
         let values = |line: &Line| {
             [
-                locale.format_price(line.exact_price()),
+                locale.format_price(line.selling_price()),
                 locale.format_decimal(line.quantity),
                 line.tax.name.clone(),
             ]

@@ -217,13 +217,28 @@ impl Derived {
             let id = format!("{action} {}", origin.author);
             self.add_total(receipt, Kind::Action, &id, Measures { quantity: 1, ..sum });
 
-            let unverified = Measures {
-                total: receipt.unverified_minor(),
-                ..Measures::default()
-            };
-            if unverified.total > 0 {
-                let id = format!("unverified {}", origin.author);
-                self.add_total(receipt, Kind::Action, &id, unverified);
+            let sold = receipt
+                .sold_lines()
+                .flat_map(|(_, total)| &total.promotions);
+            let manual = sold.filter(|part| model::is_manual_discount(&part.promotion));
+            let discounted =
+                manual.fold(0, |sum: i64, part| sum.saturating_add(part.amount.minor()));
+            for (action, total) in [
+                ("unverified", receipt.unverified_minor()),
+                ("discounted", discounted),
+            ] {
+                if total > 0 {
+                    let id = format!("{action} {}", origin.author);
+                    self.add_total(
+                        receipt,
+                        Kind::Action,
+                        &id,
+                        Measures {
+                            total,
+                            ..Measures::default()
+                        },
+                    );
+                }
             }
         }
     }

@@ -461,7 +461,7 @@ pub fn loss_prevention(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<C
          FROM {from} GROUP BY store, id, currency ORDER BY store, id, currency"
     );
     let mut stores: BTreeMap<StoreId, LossCounts> = BTreeMap::new();
-    let mut cashiers: BTreeMap<_, (LossCounts, Option<Money>, Option<Money>)> = BTreeMap::new();
+    let mut cashiers: BTreeMap<_, (LossCounts, [Option<Money>; 3])> = BTreeMap::new();
     let rows: Vec<(_, String, _, _, _, _, _)> = args.query(db, &sql)?;
     for (store, id, count, receipts, currency, returned, total) in rows {
         let (action, cashier) = id.split_once(' ').unwrap_or_default();
@@ -469,12 +469,16 @@ pub fn loss_prevention(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<C
             .entry(store)
             .or_default()
             .add(action, count, receipts);
-        let (counts, refunded, unverified) =
+        let (counts, [refunded, unverified, discounted]) =
             cashiers.entry((store, cashier.to_owned())).or_default();
         counts.add(action, count, receipts);
         if let Some(currency) = currency {
-            let converted = if action == "unverified" { total } else { 0 };
-            for (sum, minor) in [(refunded, returned), (unverified, converted)] {
+            let total_of = |wanted| if action == wanted { total } else { 0 };
+            for (sum, minor) in [
+                (refunded, returned),
+                (unverified, total_of("unverified")),
+                (discounted, total_of("discounted")),
+            ] {
                 let sum = sum.get_or_insert(Money::zero(currency));
                 if sum.currency() == currency {
                     *sum = sum.saturating_add(Money::from_minor(minor, currency));
@@ -486,14 +490,17 @@ pub fn loss_prevention(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<C
     let names = local_names(db, Kind::Cashier, cashiers.keys().cloned().collect())?;
     let rows = cashiers
         .into_iter()
-        .map(|(key, (counts, refunded, unverified))| CashierLossRow {
-            name: names.get(&key).unwrap_or(&key.1).clone(),
-            store_counts: stores[&key.0],
-            store: key.0,
-            cashier: EmployeeId(key.1),
-            counts,
-            refunded,
-            unverified,
-        });
+        .map(
+            |(key, (counts, [refunded, unverified, discounted]))| CashierLossRow {
+                name: names.get(&key).unwrap_or(&key.1).clone(),
+                store_counts: stores[&key.0],
+                store: key.0,
+                cashier: EmployeeId(key.1),
+                counts,
+                refunded,
+                unverified,
+                discounted,
+            },
+        );
     Ok(rows.collect())
 }

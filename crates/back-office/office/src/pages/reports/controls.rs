@@ -284,7 +284,8 @@ pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup>
     }
     table = table
         .numeric("reports-refunded")
-        .numeric("reports-unverified");
+        .numeric("reports-unverified")
+        .numeric("reports-discounted");
 
     for row in cx.current_page(&rows) {
         table.row(loss_cells(selection, row, stores.get(&row.store)));
@@ -331,8 +332,9 @@ fn loss_cells(
         .refunded
         .map(|it| selection.linked(DataCell::money(cx, it), &params));
     cells.push(refunded.unwrap_or_default());
-    let unverified = row.unverified.map(|it| DataCell::money(cx, it));
-    cells.push(unverified.unwrap_or_default());
+    for amount in [row.unverified, row.discounted] {
+        cells.push(amount.map(|it| DataCell::money(cx, it)).unwrap_or_default());
+    }
     cells
 }
 
