@@ -101,6 +101,19 @@ impl Offer {
         offer
     }
 
+    /// Returns whether the sale has outgrown the amount that an approver agreed to, so that the discount is no longer
+    /// its percentage of `base`.
+    fn is_capped(&self, base: Option<Money>, terms: &Terms) -> bool {
+        let mut discounts = (1..).zip(&terms.discounts);
+        let discount = discounts.find(|(at, _)| Some(*at) == self.discount_number());
+        let approved = discount.and_then(|(_, discount)| discount.approved);
+
+        let (Some(base), Some(rate), Some(approved)) = (base, self.rate, approved) else {
+            return false;
+        };
+        base.share(rate, money::Rounding::Down) > approved
+    }
+
     fn is_same(&self, other: &Offer) -> bool {
         self.id == other.id && self.is_returned == other.is_returned
     }
@@ -118,6 +131,11 @@ impl Row {
     pub fn amount(&self) -> Money {
         let offers = self.offers.iter();
         offers.fold(self.extended, |left, offer| left - offer.amount)
+    }
+
+    fn offer_amount(&self, offer: &Offer) -> Money {
+        let own = self.offers.iter().find(|part| part.is_same(offer));
+        own.map_or(Money::zero(self.extended.currency()), |part| part.amount)
     }
 
     fn new(line: &Line) -> Row {
@@ -199,6 +217,19 @@ pub fn rows<'a>(
                 offer.clone().add_to(&mut sale_wide);
                 offer.add_to(&mut row.offers);
             }
+        }
+    }
+
+    for offer in &mut sale_wide {
+        let is_covered = |row: &&Row| row.offers.iter().any(|part| part.is_same(offer));
+        let covered = rows.iter().filter(is_covered);
+        let bases = covered.map(|row| row.amount() + row.offer_amount(offer));
+        if offer.is_capped(bases.reduce(Money::saturating_add), terms) {
+            offer.rate = None;
+            let parts = rows.iter_mut().flat_map(|row| &mut row.offers);
+            parts
+                .filter(|part| part.is_same(offer))
+                .for_each(|part| part.rate = None);
         }
     }
 
