@@ -189,6 +189,7 @@ fn record_taken_over(model: &mut Model, code: &str, count: usize) {
         code: code.to_owned(),
         reason: t!(model, "refused-scan-taken-over", count = count),
         is_unknown: false,
+        lacks_variant: false,
     };
     model.queue_at_front(ItemCommand::RecordRefusedScan { scan }, model.input_seq);
 }

@@ -446,6 +446,7 @@ fn submit_to_panel(model: &mut Model) {
                         code: model.entry.take(),
                         reason: model.localize("notice-not-on-receipt").to_owned(),
                         is_unknown: false,
+                        lacks_variant: false,
                     };
                     super::refused_scans::record(model, scan);
                 }

@@ -73,6 +73,7 @@ pub(super) fn handle(
             _ => format!("{} {hint}", capitalize(message)),
         },
         is_unknown,
+        lacks_variant: false,
     };
     let takes_gift_cards = model
         .view

@@ -179,7 +179,7 @@ by_topic! {
             /// Keeps a refused scan with the sale, opening one if necessary. No tender is accepted until the code
             /// is sold or dismissed.
             RecordRefusedScan { scan: RefusedScan },
-            /// Dismisses the refused scan with this code, or all refused scans.
+            /// Dismisses one refused scan with this code, or all refused scans.
             DismissScan {
                 #[serde(default)]
                 code: Option<String>,

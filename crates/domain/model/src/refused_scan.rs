@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub const REFUSED_SCANS_MAX: usize = 99;
 
 /// A scan that was refused, although the customer may still have the item. A sale cannot be paid until each
-/// of these is sold or dismissed.
+/// of these is sold or dismissed. Every scan is an entry of its own, even if its code repeats.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefusedScan {
@@ -19,4 +19,8 @@ pub struct RefusedScan {
     /// Whether the code is missing from the catalog.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_unknown: bool,
+    /// Whether the cashier chose a product and then moved on without choosing its variant. `code` is then that of any
+    /// variant, and selling any of them settles the scan.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_variant: bool,
 }

@@ -224,7 +224,7 @@ impl Decider<'_> {
             Command::Cart(command) => self.decide_cart_command(command),
             Command::Item(command) => {
                 let mut events = self.decide_item_command(command)?;
-                events.extend(self.clear_sold_scans(command));
+                events.extend(self.clear_sold_scan(command));
                 Ok(events)
             }
             Command::Pricing(command) => self.decide_pricing_command(command),

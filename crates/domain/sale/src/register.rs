@@ -377,9 +377,7 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
             cart.reservations.clone_from(reservations)
         }
         CartEvent::ScanRefused { scan, .. } => refused_scans::insert(cart, scan),
-        CartEvent::ScanDismissed { code, .. } => {
-            cart.refused_scans.retain(|scan| scan.code != *code)
-        }
+        CartEvent::ScanDismissed { code, .. } => refused_scans::remove(cart, code),
         CartEvent::CouponAdded { coupon, .. } => cart.terms.coupons.push(coupon.clone()),
         CartEvent::CouponRemoved { number, .. } => {
             remove_numbered(&mut cart.terms.coupons, *number)

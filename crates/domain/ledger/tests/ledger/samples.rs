@@ -838,6 +838,7 @@ fn refused_scan() -> RefusedScan {
         code: "777".to_owned(),
         reason: "No item has the code 777.".to_owned(),
         is_unknown: true,
+        lacks_variant: false,
     }
 }
 

@@ -21,19 +21,23 @@ impl Decider<'_> {
         let scan = if may_keep {
             // The client knows only the code.
             let reason = match find_item(code, self.ctx).map(|found| found.item.description) {
-                Ok(name) if !scan.reason.contains(&name) => format!("{name}: {}", scan.reason),
+                Ok(name) if !scan.reason.contains(&name) && !scan.lacks_variant => {
+                    format!("{name}: {}", scan.reason)
+                }
                 _ => scan.reason.clone(),
             };
             RefusedScan {
                 code: display_code(code),
                 reason: truncate_text(&reason),
                 is_unknown: scan.is_unknown,
+                lacks_variant: scan.lacks_variant,
             }
         } else {
             RefusedScan {
                 code: String::new(),
                 reason: String::new(),
                 is_unknown: true,
+                lacks_variant: false,
             }
         };
 
@@ -44,43 +48,54 @@ impl Decider<'_> {
         }
     }
 
-    /// Dismisses the refused scan with this code, or all of them.
+    /// Dismisses one refused scan with this code, or all refused scans.
     pub fn dismiss_scans(&self, code: Option<&str>) -> Decision {
-        let events = self.dismissals(code);
+        let events = match code {
+            Some(code) => {
+                let code = display_code(code.trim());
+                Vec::from_iter(self.dismissals(|scan| scan.code == code).next())
+            }
+            None => self.dismissals(|_| true).collect(),
+        };
         if events.is_empty() {
             return Err(Refusal::NoRefusedScan);
         }
         Ok(events)
     }
 
-    /// Returns the events that clear the refused scan of a code that `command` has now sold.
-    pub fn clear_sold_scans(&self, command: &ItemCommand) -> Vec<Event> {
-        match command {
+    /// Returns the event that settles one refused scan of the item that `command` has now sold.
+    pub fn clear_sold_scan(&self, command: &ItemCommand) -> Option<Event> {
+        let code = match command {
             ItemCommand::Scan { code, .. }
             | ItemCommand::Sell { code, .. }
             | ItemCommand::CustomAmount {
                 code: Some(code), ..
-            } => self.dismissals(Some(code)),
-            _ => Vec::new(),
-        }
-    }
-
-    fn dismissals(&self, code: Option<&str>) -> Vec<Event> {
-        let Some(cart) = &self.register.cart else {
-            return Vec::new();
+            } => code.trim(),
+            _ => return None,
         };
 
-        let code = code.map(|code| display_code(code.trim()));
-        let scans = cart.refused_scans.iter();
+        let item = |code: &str| find_item(code, self.ctx).ok().map(|found| found.item);
+        let is_settled = |scan: &RefusedScan| {
+            if scan.code == display_code(code) {
+                return true;
+            }
+            let Some((refused, sold)) = item(&scan.code).zip(item(code)) else {
+                return false;
+            };
+            scan.lacks_variant && refused.product() == sold.product()
+        };
+        self.dismissals(is_settled).next()
+    }
+
+    fn dismissals(&self, selects: impl Fn(&RefusedScan) -> bool) -> impl Iterator<Item = Event> {
+        let carts = self.register.cart.iter();
+        let scans = carts.flat_map(|cart| cart.refused_scans.iter().map(|scan| (cart.id, scan)));
         scans
-            .filter(|scan| code.as_ref().is_none_or(|code| *code == scan.code))
-            .map(|scan| {
-                Event::Cart(CartEvent::ScanDismissed {
-                    cart: cart.id,
-                    code: scan.code.clone(),
-                })
+            .filter(move |(_, scan)| selects(scan))
+            .map(|(cart, scan)| {
+                let code = scan.code.clone();
+                Event::Cart(CartEvent::ScanDismissed { cart, code })
             })
-            .collect()
     }
 }
 
@@ -95,11 +110,19 @@ pub(crate) fn check_none(cart: &Cart) -> Result {
 /// recalled or expired item.
 pub(crate) fn insert(cart: &mut Cart, scan: &RefusedScan) {
     let scans = &mut cart.refused_scans;
-    scans.retain(|earlier| earlier.code != scan.code);
+
     if scans.len() >= REFUSED_SCANS_MAX {
         scans.remove(scans.iter().position(|old| old.is_unknown).unwrap_or(0));
     }
     scans.push(scan.clone());
+}
+
+/// Removes the newest scan with this code. Scans with equal codes are interchangeable.
+pub(crate) fn remove(cart: &mut Cart, code: &str) {
+    let scans = &mut cart.refused_scans;
+    if let Some(index) = scans.iter().rposition(|scan| scan.code == code) {
+        scans.remove(index);
+    }
 }
 
 /// Returns whether nothing was entered into the cart. A cart that only ever held refused scans is closed when

@@ -32,6 +32,7 @@ fn record(lane: &mut Lane, code: &str, is_unknown: bool) {
         code,
         reason,
         is_unknown,
+        lacks_variant: false,
     };
     execute(
         lane,
