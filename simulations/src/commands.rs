@@ -29,6 +29,7 @@ pub fn scan_quantity(code: &str, quantity: impl ToString) -> Command {
     Command::Item(ItemCommand::Scan {
         code: code.to_owned(),
         quantity: Some(quantity.to_string()),
+        cart: None,
     })
 }
 

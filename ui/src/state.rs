@@ -96,6 +96,7 @@ pub(crate) fn scan_command(code: impl Into<String>) -> Command {
     Command::Item(ItemCommand::Scan {
         code: code.into(),
         quantity: None,
+        cart: None,
     })
 }
 

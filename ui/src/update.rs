@@ -193,6 +193,7 @@ fn run_queued_jobs(model: &mut Model) {
             Job::Send(Command::Item(ItemCommand::Scan {
                 code,
                 quantity: None,
+                ..
             })) if matches!(model.panels.last(), Some(Panel::Receipt(_))) => {
                 run_queued_press(model, Action::Submit, &code)
             }

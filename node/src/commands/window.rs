@@ -436,6 +436,7 @@ mod tests {
             let scan = ItemCommand::Scan {
                 code: "4011".to_owned(),
                 quantity: None,
+                cart: None,
             };
             port.submit(request_id, Command::Item(scan));
         }

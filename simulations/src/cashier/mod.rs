@@ -450,6 +450,7 @@ impl SimCashier {
         let scan = Command::Item(ItemCommand::Scan {
             code: code.clone(),
             quantity,
+            cart: None,
         });
         match self.send_command(scan.clone()).await {
             Ok(done) => self.track(&done),

@@ -360,7 +360,11 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
         );
     }
     let code = line.code.clone();
-    model.send(ItemCommand::Scan { code, quantity });
+    model.send(ItemCommand::Scan {
+        code,
+        quantity,
+        cart: None,
+    });
 }
 
 fn choose_customer(model: &mut Model) {

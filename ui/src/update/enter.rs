@@ -153,7 +153,15 @@ pub(super) fn submit_item(model: &mut Model) {
 
 fn scan(model: &mut Model, code: String, quantity: Option<String>) {
     let count = quantity.clone();
-    add_item(model, ItemCommand::Scan { code, quantity }, count);
+    add_item(
+        model,
+        ItemCommand::Scan {
+            code,
+            quantity,
+            cart: None,
+        },
+        count,
+    );
 }
 
 /// Returns the command for a code that is known to be an item's, even if a customer has the same number.
@@ -165,6 +173,7 @@ pub(super) fn sell(code: String, quantity: Option<String>) -> ItemCommand {
         serial: None,
         chosen: Vec::new(),
         lot: None,
+        cart: None,
     }
 }
 
@@ -301,6 +310,7 @@ pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
                 Some(Job::Send(Command::Item(ItemCommand::Scan {
                     code: typed,
                     quantity: None,
+                    ..
                 }))) => typed,
                 Some(Job::Press {
                     action: Action::CustomAmount,

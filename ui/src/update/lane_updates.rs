@@ -393,7 +393,7 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
         );
     }
     if let Command::Item(
-        ItemCommand::Scan { code, quantity } | ItemCommand::Sell { code, quantity, .. },
+        ItemCommand::Scan { code, quantity, .. } | ItemCommand::Sell { code, quantity, .. },
     ) = &command
         && concerns_an_item(&refusal)
     {
@@ -489,7 +489,7 @@ fn prompt_for(
     };
     let is_plain = matches!(missing, MissingInput::Age { .. } | MissingInput::Weight(_));
     let sell = match command {
-        Command::Item(ItemCommand::Scan { code, quantity }) if !is_plain => {
+        Command::Item(ItemCommand::Scan { code, quantity, .. }) if !is_plain => {
             Command::Item(enter::sell(code.clone(), quantity.clone()))
         }
         command => command.clone(),

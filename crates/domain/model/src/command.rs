@@ -135,6 +135,10 @@ by_topic! {
                 code: String,
                 #[serde(default)]
                 quantity: Option<String>,
+                /// The sale that was open when the code was scanned. If another lane has taken that sale over since, the
+                /// command is refused instead of opening the next one.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                cart: Option<CartId>,
             },
             /// Adds an item together with the details that scanning it prompted for: an open price (per piece or
             /// kilogram), a serial number, or the choices for a kit.
@@ -152,6 +156,10 @@ by_topic! {
                 /// The lot number, for lot-tracked items whose code does not include it.
                 #[serde(default)]
                 lot: Option<String>,
+                /// The sale that was open when the code was scanned. If another lane has taken that sale over since, the
+                /// command is refused instead of opening the next one.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                cart: Option<CartId>,
             },
             /// Sells something that is not in the catalog at an entered price. A price above the store's limit
             /// needs a supervisor.

@@ -36,6 +36,7 @@ pub fn scan(code: &str) -> Command {
     Command::Item(ItemCommand::Scan {
         code: code.to_owned(),
         quantity: None,
+        cart: None,
     })
 }
 
@@ -65,6 +66,7 @@ pub fn sell_item(code: String, serial: Option<String>) -> Command {
         serial,
         chosen: Vec::new(),
         lot: None,
+        cart: None,
     })
 }
 

@@ -185,6 +185,9 @@ pub struct Register {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub manager: Option<Box<Cashier>>,
     pub cart: Option<Cart>,
+    /// The last sale that another lane took over from this one, and that lane's number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surrendered: Option<(CartId, u32)>,
     /// The sequence number of the most recently opened cart.
     pub carts: u64,
     /// Number of receipts printed.

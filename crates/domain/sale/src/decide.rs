@@ -223,6 +223,7 @@ impl Decider<'_> {
             ) => Err(Refusal::NotApprovable),
             Command::Cart(command) => self.decide_cart_command(command),
             Command::Item(command) => {
+                takeover::check_not_surrendered(self.register, command)?;
                 let mut events = self.decide_item_command(command)?;
                 events.extend(self.clear_sold_scan(command));
                 Ok(events)
@@ -292,7 +293,9 @@ impl Decider<'_> {
     /// Decides commands that add items or verify the customer's age.
     fn decide_item_command(&self, command: &ItemCommand) -> Decision {
         match command {
-            ItemCommand::Scan { code, quantity } => self.scan_anything(code, quantity.as_deref()),
+            ItemCommand::Scan { code, quantity, .. } => {
+                self.scan_anything(code, quantity.as_deref())
+            }
             ItemCommand::Sell {
                 code,
                 quantity,
@@ -300,6 +303,7 @@ impl Decider<'_> {
                 serial,
                 chosen,
                 lot,
+                ..
             } => {
                 let details = items::ScanDetails {
                     quantity: quantity.as_deref(),

@@ -165,8 +165,14 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
             register.tickets = sequence_number(ticket).unwrap_or(register.tickets);
             close_cart(register, open.id);
         }
-        SaleEvent::Surrendered { open, .. } => close_cart(register, open.id),
-        SaleEvent::Resumed { open, .. } => register.cart = Some(open.as_ref().clone()),
+        SaleEvent::Surrendered { open, to, .. } => {
+            close_cart(register, open.id);
+            register.surrendered = Some((open.id, *to));
+        }
+        SaleEvent::Resumed { open, .. } => {
+            register.surrendered.take_if(|(cart, _)| *cart == open.id);
+            register.cart = Some(open.as_ref().clone());
+        }
     }
 }
 

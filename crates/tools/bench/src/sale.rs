@@ -323,6 +323,7 @@ fn scan(inventory: &InMemoryCatalog, line: &promotions::BasketLine) -> Result<Co
     Ok(Command::Item(ItemCommand::Scan {
         code: inventory.barcode_for(&line.item)?,
         quantity: (pieces > 1).then(|| pieces.to_string()),
+        cart: None,
     }))
 }
 

@@ -362,7 +362,11 @@ impl Shopkeeper {
             taken.push(rank);
             let code = item.id.to_string();
             let quantity = Some(pieces.to_string());
-            self.store.run(ItemCommand::Scan { code, quantity })?;
+            self.store.run(ItemCommand::Scan {
+                code,
+                quantity,
+                cart: None,
+            })?;
         }
         Ok(taken.len())
     }

@@ -8,11 +8,11 @@
 use catalog::Permission;
 use model::{
     CardEvent, CardOperation, CardRequest, CardResponse, CartId, Event, InheritedCardRequest,
-    OpenSale, Refusal, Register, SYSTEM_EMPLOYEE_ID, SaleEvent, StrayCharge,
+    ItemCommand, OpenSale, Refusal, Register, SYSTEM_EMPLOYEE_ID, SaleEvent, StrayCharge,
 };
 
 use crate::input::invalid_sale;
-use crate::{Context, Decider, Decision};
+use crate::{Context, Decider, Decision, Result};
 
 impl Decider<'_> {
     pub fn take_over(&self, lane: u32, wanted: Option<CartId>) -> Decision {
@@ -84,6 +84,17 @@ impl Decider<'_> {
 pub(crate) fn taken_over_by(register: &Register, ctx: &Context<'_>) -> Option<u32> {
     let lane = ctx.queries.taken_over_by(register.cart.as_ref()?);
     failpoints::instead("old-lane-not-fenced", None, lane)
+}
+
+/// Refuses a scan that was made for a sale that this lane has given up since.
+pub(crate) fn check_not_surrendered(register: &Register, command: &ItemCommand) -> Result {
+    let (ItemCommand::Scan { cart, .. } | ItemCommand::Sell { cart, .. }) = command else {
+        return Ok(());
+    };
+    match register.surrendered {
+        Some((gone, lane)) if Some(gone) == *cart => Err(Refusal::TakenOver { lane }),
+        _ => Ok(()),
+    }
 }
 
 /// Gives up a sale that another lane has taken over. Does nothing while a card request is in flight.

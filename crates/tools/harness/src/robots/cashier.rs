@@ -511,6 +511,7 @@ impl Shift<'_> {
         let mut command = Command::Item(ItemCommand::Scan {
             code: scan.code.clone(),
             quantity: scan.quantity.clone(),
+            cart: None,
         });
         let step = place.to_string();
         let mut response = self.run_step(&step, command.clone()).await;
@@ -597,6 +598,7 @@ fn answer_prompt(
             serial: None,
             chosen: Vec::new(),
             lot: None,
+            cart: None,
         }),
     };
     let Command::Item(ItemCommand::Sell {
