@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerField, ItemId, Language, Locale, Role};
 use i18n::TEXTS;
-use money::{Money, Unit};
+use money::{Money, Unit, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -45,12 +45,18 @@ worded! {
             description: String,
             /// The unit of the weight.
             unit: Unit,
+            /// The price per `unit`, before promotions.
+            price: Box<UnitPrice>,
+            /// The weight of the packaging, which is subtracted.
+            tare_grams: i64,
         },
         MeasureNeeded {
             scanned: String,
             description: String,
             /// Meters, liters or hours.
             unit: Unit,
+            /// The price per `unit`, before promotions.
+            price: Box<UnitPrice>,
         },
         LabelNotForPieces { description: String },
         /// Answer with `sell` or `set-customer`.
@@ -219,6 +225,8 @@ worded! {
         GiftCardNeeded {
             scanned: String,
             description: String,
+            /// The amount that will be loaded.
+            amount: Money,
         },
         GiftCardLine { description: String },
         NoPoints,

@@ -139,6 +139,12 @@ impl MessageArgument for Money {
     }
 }
 
+impl MessageArgument for money::UnitPrice {
+    fn format_argument(&self, _: &str, locale: Locale) -> String {
+        locale.format_amount(*self)
+    }
+}
+
 impl MessageArgument for Quantity {
     fn format_argument(&self, _: &str, locale: Locale) -> String {
         locale.format_decimal(self)

@@ -43,9 +43,13 @@ pub(crate) fn apply_details(
         let scanned = code.to_owned();
         let description = found.item.description.clone();
         return Err(if is_gift_card {
+            let book = cart.map_or(ctx.reference.version(), |cart| cart.book);
+            let regular = ctx.reference.price_at(&found.item, book).ceiling;
+            let amount = found.price.or(found.typed_price).unwrap_or(regular);
             Refusal::GiftCardNeeded {
                 scanned,
                 description,
+                amount,
             }
         } else {
             Refusal::SerialNeeded {

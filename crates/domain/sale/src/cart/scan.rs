@@ -7,7 +7,7 @@ use model::{
     CART_LINES_MAX, Cart, Line, LineData, LineDetail, LineTax, Reason, Refusal, Register,
     is_suspend_ticket,
 };
-use money::{Quantity, Unit};
+use money::{Quantity, Unit, UnitPrice};
 
 use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code, is_customer, normalize};
 use crate::cart::custom_amounts::untaxed;
@@ -230,7 +230,8 @@ pub(crate) fn build_line(
     let package_quantity =
         price.and_then(|price| items::package_quantity(&item, fixed, price, regular_price.ceiling));
     let fixed = if price.is_none() { fixed } else { None };
-    let (quantity, tare_grams) = resolve_quantity(&item, unit, fixed, quantity, code, ctx)?;
+    let (quantity, tare_grams) =
+        resolve_quantity(&item, unit, unit_price, fixed, quantity, code, ctx)?;
 
     let pieces = package_quantity.and_then(Quantity::pieces).unwrap_or(1);
     let deposit = kits::deposit(&item, &kit, ctx)?.map(|deposit| deposit.times(pieces));
@@ -307,6 +308,7 @@ pub(crate) fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax> {
 fn resolve_quantity(
     item: &Item,
     unit: Unit,
+    price: UnitPrice,
     fixed: Option<Quantity>,
     typed: Option<&str>,
     code: &str,
@@ -332,6 +334,7 @@ fn resolve_quantity(
             scanned: code.to_owned(),
             description: item.description.clone(),
             unit,
+            price: Box::new(price),
         }),
         (None, None) => match ctx.request_weight() {
             // The string includes the scale's unit, which may differ from the item's.
@@ -340,6 +343,8 @@ fn resolve_quantity(
                 scanned: code.to_owned(),
                 description: item.description.clone(),
                 unit,
+                price: Box::new(price),
+                tare_grams: item.selling.tare_grams.max(0),
             }),
         },
     }

@@ -133,6 +133,8 @@ fn scans_weighed_items() {
             scanned: "4011".to_owned(),
             description: "bananas".to_owned(),
             unit: Unit::Kilogram,
+            price: money::Money::from_minor(199, money::Currency::USD).into(),
+            tare_grams: 0
         }
     );
 }
