@@ -341,7 +341,8 @@ by_topic! {
                 code: String,
                 #[serde(default)]
                 quantity: Option<String>,
-                /// The price of an open-price item, per piece or kilogram.
+                /// The price per piece or kilogram. It is required for an open-price item. For any other, it lowers the
+                /// refund, as for an item that was bought on sale.
                 #[serde(default)]
                 price: Option<String>,
                 #[serde(default)]

@@ -187,6 +187,7 @@ worded! {
         ReceiptVoided { receipt: String, by: String },
         NotVoidable { receipt: String, why: Box<Reason> },
         NotIdentified,
+        RefundTooLarge { left: Money },
         NoDeposit { description: String },
         ReturnLimit { left: Money },
         RefundLimit { tender: TenderKind, left: Money },

@@ -1,5 +1,5 @@
 //! Returns without a receipt. The person returning the items must be identified. Refunds use the current
-//! price and are subject to the limits in the store's settings.
+//! price, or a lower one that a manager enters, and are subject to the limits in the store's settings.
 //!
 //! The ledger totals these refunds per business day and per customer or identity document. While a lane is
 //! offline, other lanes may be using up the daily limit, so each such refund counts as a risk (see
@@ -7,14 +7,17 @@
 
 use catalog::{Permission, code_contains_card_data};
 use model::{
-    BusinessDay, Cart, Line, Reason, Refusal, ReturnBasis, ReturnOrigin, Returner, TenderKind,
-    UnreceiptedReturn, unreceipted_refund,
+    BusinessDay, Cart, Line, LineTotal, Reason, Refusal, ReturnBasis, ReturnOrigin, Returner,
+    TenderKind, UnreceiptedReturn, unreceipted_refund,
 };
+
+use money::Rounding;
 
 use crate::cart::barcodes::find_item;
 use crate::cart::items;
 use crate::cart::open::{add_lines, next_line_number, scratch_cart};
 use crate::cart::scan::build_line;
+use crate::input::parse_amount;
 use crate::returns::portions;
 use crate::returns::receipted::uniform_refund;
 use crate::session::employees::require_reason;
@@ -46,16 +49,15 @@ impl Decider<'_> {
         let mut line = self.current_line(args, number)?;
         crate::returns::receipted::check_serial_not_returned(&line, cart, self.ctx)?;
 
-        let sold = self.price(&scratch_cart(self.register, vec![line.clone()], self.ctx));
+        let sold = self.value_of(&mut line, args.details.price)?;
         let whole = line.quantity.milli();
         let mut cash_left =
             portions::unreceipted_cash_limit(self.ctx) - cart.map_or(0, total_refunds_minor);
-        let funding =
-            portions::unreceipted_funding(sold.lines[0].value_minor(&line), &mut cash_left);
+        let funding = portions::unreceipted_funding(sold.value_minor(&line), &mut cash_left);
         line.detail.returned = Some(Box::new(ReturnOrigin {
             basis: ReturnBasis::Unreceipted(unreceipted),
             funding,
-            cost: uniform_refund(&sold.lines[0], number, (0, whole), whole),
+            cost: uniform_refund(&sold, number, (0, whole), whole),
             reason,
             restock: args.restock,
             gift: false,
@@ -86,8 +88,45 @@ impl Decider<'_> {
         }
 
         let cart = self.register.cart.as_ref();
-        items::apply_details(&mut found, code, &args.details, cart, self.ctx)?;
-        build_line(found, code, number, args.details.quantity, cart, self.ctx)
+        let is_open_price = found.item.selling.open_price && found.price.is_none();
+        let details = items::ScanDetails {
+            price: args.details.price.filter(|_| is_open_price),
+            ..args.details
+        };
+        items::apply_details(&mut found, code, &details, cart, self.ctx)?;
+        build_line(found, code, number, details.quantity, cart, self.ctx)
+    }
+
+    /// Prices a line as if it were sold now, but for no more than `price` per unit.
+    fn value_of(&self, line: &mut Line, price: Option<&str>) -> Result<LineTotal> {
+        let price_line = |line: &Line| {
+            let mut totals = self.price(&scratch_cart(self.register, vec![line.clone()], self.ctx));
+            totals.lines.swap_remove(0)
+        };
+        let today = price_line(line);
+        let Some(price) = price
+            .map(|text| parse_amount(text, line.unit_price))
+            .transpose()?
+        else {
+            return Ok(today);
+        };
+
+        if price.is_zero() {
+            return Err(Refusal::bad_amount(Reason::ZeroPrice));
+        }
+        if price > line.unit_price {
+            return Err(Refusal::RefundTooLarge {
+                left: line.unit_price,
+            });
+        }
+        if price.for_quantity(line.quantity, Rounding::HalfUp) >= today.net() {
+            return Ok(today);
+        }
+
+        // The entered price is what the customer paid, so today's promotions do not lower it again.
+        line.set_price(price.into());
+        line.detail.floor = Some(price);
+        Ok(price_line(line))
     }
 
     /// Checks that adding `line` stays within the per-return and per-day limits.
