@@ -335,6 +335,9 @@ by_topic! {
                 #[serde(default)]
                 serials: Vec<String>,
             },
+            /// Refunds part of what was paid for a line, while the customer keeps the item. A later return refunds only
+            /// the rest. `amount` includes tax.
+            RefundAmount { receipt: String, line: u32, amount: String, reason: String },
             /// Returns items without a receipt, at their current price. Requires a manager. The person returning them
             /// must be the sale's customer or show an identity document.
             ReturnUnreceipted {
@@ -540,6 +543,7 @@ impl Command {
             | Command::Return(
                 ReturnCommand::Return { reason, .. }
                 | ReturnCommand::ReturnLines { reason, .. }
+                | ReturnCommand::RefundAmount { reason, .. }
                 | ReturnCommand::ReturnUnreceipted { reason, .. }
                 | ReturnCommand::OverrideRefundMethod { reason }
                 | ReturnCommand::VoidReceipt { reason, .. },

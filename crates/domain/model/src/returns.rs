@@ -40,6 +40,12 @@ impl SoldReceipt {
         }
     }
 
+    /// Whether any units or any amount has been refunded.
+    pub fn has_refunds(&self) -> bool {
+        self.returned_milli.values().any(|milli| *milli > 0)
+            || self.remainder.value_minor() < self.receipt.whole_portion().value_minor()
+    }
+
     /// Returns the id by which this store refers to the receipt. See [`crate::ReceiptCode::to_local_id`].
     pub fn local_id(&self) -> ReceiptId {
         if self.is_from_other_store {
@@ -85,6 +91,11 @@ pub enum ReturnBasis {
         receipt: ReceiptId,
         line: u32,
     },
+    /// A part of a line's price is refunded, and no goods come back. The refund's own line has a quantity of one.
+    Adjustment {
+        receipt: ReceiptId,
+        line: u32,
+    },
     Unreceipted(UnreceiptedReturn),
 }
 
@@ -92,7 +103,8 @@ impl ReturnOrigin {
     /// Returns the original receipt's id and line number, or `None` for a return without a receipt.
     pub fn sold_line(&self) -> Option<(&ReceiptId, u32)> {
         match &self.basis {
-            ReturnBasis::Receipted { receipt, line } => Some((receipt, *line)),
+            ReturnBasis::Receipted { receipt, line }
+            | ReturnBasis::Adjustment { receipt, line } => Some((receipt, *line)),
             ReturnBasis::Unreceipted(_) => None,
         }
     }
@@ -100,10 +112,21 @@ impl ReturnOrigin {
 
 impl Line {
     /// If this line is a return with a receipt, returns the original receipt's id, the line number and the
-    /// quantity in thousandths.
+    /// quantity that comes back, in thousandths. That is zero for a price adjustment.
     pub fn receipted_return(&self) -> Option<(&ReceiptId, u32, i64)> {
         let (receipt, line) = self.detail.returned.as_ref()?.sold_line()?;
-        Some((receipt, line, self.quantity.milli()))
+        let milli = if self.is_adjustment() {
+            0
+        } else {
+            self.quantity.milli()
+        };
+        Some((receipt, line, milli))
+    }
+
+    /// Whether this line refunds an amount for an item that the customer keeps.
+    pub fn is_adjustment(&self) -> bool {
+        let basis = self.detail.returned.as_ref().map(|origin| &origin.basis);
+        matches!(basis, Some(ReturnBasis::Adjustment { .. }))
     }
 }
 
@@ -154,7 +177,7 @@ impl Returner {
 impl Line {
     pub fn unreceipted_return(&self) -> Option<&UnreceiptedReturn> {
         match &self.detail.returned.as_ref()?.basis {
-            ReturnBasis::Receipted { .. } => None,
+            ReturnBasis::Receipted { .. } | ReturnBasis::Adjustment { .. } => None,
             ReturnBasis::Unreceipted(unreceipted) => Some(unreceipted),
         }
     }

@@ -165,7 +165,7 @@ impl Row {
             && is_kept(&self.line) == is_kept(line)
             // Each line is rounded separately, so a merged row would not match its unit price.
             && !line.exact_price().is_fractional()
-            && !line.is_non_merchandise()
+            && !line.is_non_merchandise() && !line.is_adjustment()
             && line.detail.marks.serial.is_none()
             && Line::is_cost_in_range(quantity, line.unit_price, line.deposit)
             && is_same_item(&self.line, line);

@@ -460,6 +460,12 @@ impl Decider<'_> {
                 };
                 self.add_unreceipted_return(&request)
             }
+            ReturnCommand::RefundAmount {
+                receipt,
+                line,
+                amount,
+                reason,
+            } => self.refund_amount(receipt, *line, amount, reason),
             ReturnCommand::BottleReturn { code, quantity } => {
                 self.refund_deposit(code, quantity.as_deref())
             }

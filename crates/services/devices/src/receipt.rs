@@ -219,6 +219,9 @@ impl ReceiptWriter {
                 ReturnBasis::Receipted { receipt, .. } => {
                     printout::Returned { receipt }.localize(locale)
                 }
+                ReturnBasis::Adjustment { receipt, .. } => {
+                    printout::Adjusted { receipt }.localize(locale)
+                }
                 ReturnBasis::Unreceipted(unreceipted)
                     if unreceipted.from == Returner::BottleReturn =>
                 {

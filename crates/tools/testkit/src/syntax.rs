@@ -180,6 +180,10 @@ const PATTERNS: &[(&str, &str)] = &[
         "back <code> [x=quantity] [at=price] [no=serial] [by=document] [why=reason] [restock]",
         "return-unreceipted",
     ),
+    (
+        "refund <receipt> <line> <amount> reason...",
+        "refund-amount",
+    ),
     ("empties <code> [x=quantity]", "bottle-return"),
     ("otherwise reason...", "override-refund-method"),
     ("void receipt <receipt> reason...", "void-receipt"),

@@ -457,7 +457,11 @@ impl PosLog {
                 self.amount("ExtendedDiscountAmount", total.discount);
             }
         }
-        let quantity = quantity_without_unit(line.quantity);
+        let quantity = if line.is_adjustment() {
+            "0".to_owned()
+        } else {
+            quantity_without_unit(line.quantity)
+        };
         self.text_with("Quantity", &[("UnitOfMeasureCode", unit)], quantity);
         self.write_modifiers(line, total);
         if let Some(total) = total {
@@ -478,8 +482,10 @@ impl PosLog {
             } else {
                 "WriteOff"
             };
-            self.open_as("Disposal", "Method", method);
-            self.close();
+            if !line.is_adjustment() {
+                self.open_as("Disposal", "Method", method);
+                self.close();
+            }
             self.text("Reason", &of.reason);
         }
         self.close()

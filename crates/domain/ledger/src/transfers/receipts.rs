@@ -17,7 +17,7 @@ use crate::{Result, StoreView, Table, accumulate};
 pub fn is_later_portion(later: &Portion, earlier: &Portion) -> bool {
     let mut more = later.clone();
     more.subtract(earlier);
-    more.lines.iter().any(|line| line.milli > 0)
+    (more.lines.iter().any(|line| line.milli > 0) || more.value_minor() > 0)
         && more.lines.iter().all(|line| line.milli >= 0)
         && more.funds.iter().all(|(_, minor)| *minor >= 0)
 }

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use model::{
-    Cart, CartEvent, Fund, FundOrigin, Line, LinePortion, LineTotal, Portion, ReceiptId,
+    Cart, CartEvent, Fund, FundOrigin, Line, LinePortion, LineTotal, Portion, ReceiptId, Refusal,
     ReturnFunding, ReturnOrigin, SoldReceipt, TenderKind, proportion, unreceipted_refund,
 };
 use money::Money;
@@ -36,13 +36,11 @@ pub(crate) fn take(
     }
 
     let remaining = remaining_total(line, total, left);
-    let mut cost = if milli == left.milli {
+    let cost = if milli == left.milli {
         uniform_refund(&remaining, number, (0, milli), milli)
     } else {
         partial_refund(&remaining, number, (0, milli), left.milli)
     };
-    let value = -cost.value_minor(line);
-    let line_value = remaining.value_minor(line);
 
     let mut pieces = milli / 1000;
     let units = left.units.iter().map(|count| {
@@ -53,17 +51,87 @@ pub(crate) fn take(
     let part = LinePortion {
         line: number,
         milli,
-        amounts: cost.amounts_mut().iter().map(|one| -one.minor()).collect(),
         units: units.collect(),
-        points: if milli == left.milli {
-            left.points.max(0)
-        } else {
-            proportion(left.points.max(0), value, line_value)
-        },
+        ..LinePortion::default()
     };
+    let (value, line_value) = (-cost.value_minor(line), remaining.value_minor(line));
+    Some(split_off(sold, part, cost, (value, line_value), is_gift))
+}
+
+/// Splits `amount` off what remains of a line's price and tax, but none of its units. Deposits and promotions stay
+/// with the units.
+///
+/// # Errors
+///
+/// Refuses more than remains.
+pub(crate) fn take_amount(
+    sold: &mut SoldReceipt,
+    number: u32,
+    amount: Money,
+    is_gift: bool,
+) -> Result<ReturnValue> {
+    let found = (sold.receipt.sold_lines()).find(|(line, _)| line.number == number);
+    let (line, total) = found.ok_or(Refusal::NoSuchLine { line: number })?;
+    let left = sold.remainder.line(number).filter(|left| left.milli > 0);
+    let left = left.ok_or_else(|| already_returned(line, 0))?;
+
+    let remaining = remaining_total(line, total, left);
+    let line_value = remaining.value_minor(line);
+    let most = line_value - remaining.deposit.minor();
+    if amount.minor() > most {
+        let left = Money::from_minor(most.max(0), amount.currency());
+        return Err(Refusal::RefundTooLarge { left });
+    }
+
+    let zero = Money::zero(amount.currency());
+    let mut cost = uniform_refund(&remaining, number, (0, amount.minor()), most);
+    cost.extended = -amount - cost.added_tax(&line.tax);
+    cost.discount = zero;
+    cost.deposit = zero;
+    cost.promotions.iter_mut().for_each(|off| off.amount = zero);
+    debug_assert_eq!(
+        -cost.value_minor(line),
+        amount.minor(),
+        "an adjustment refunds exactly its amount"
+    );
+
+    // The units no longer have the prices on the receipt, so they share what remains equally.
+    let part = LinePortion {
+        line: number,
+        units: left.units.clone(),
+        ..LinePortion::default()
+    };
+    Ok(split_off(
+        sold,
+        part,
+        cost,
+        (amount.minor(), line_value),
+        is_gift,
+    ))
+}
+
+/// Removes `part` from a receipt's remainder, with the amounts of `cost` and its share of the points and funds. It is
+/// worth `value` of the `line_value` that its line has left.
+fn split_off(
+    sold: &mut SoldReceipt,
+    mut part: LinePortion,
+    mut cost: LineTotal,
+    (value, line_value): (i64, i64),
+    is_gift: bool,
+) -> ReturnValue {
+    let points = sold
+        .remainder
+        .line(part.line)
+        .map_or(0, |left| left.points.max(0));
+    part.points = if part.milli == sold.remainder.milli(part.line) {
+        points
+    } else {
+        proportion(points, value, line_value)
+    };
+    part.amounts = cost.amounts_mut().iter().map(|one| -one.minor()).collect();
     cost.promotions.retain(|off| !off.amount.is_zero());
 
-    let (drawn, funds) = draw_funds(sold, number, value, line_value, is_gift);
+    let (drawn, funds) = draw_funds(sold, part.line, value, line_value, is_gift);
     let mut taken = Portion::default();
     taken.add(&Portion {
         lines: vec![part],
@@ -75,7 +143,7 @@ pub(crate) fn take(
     }
 
     let funding = ReturnFunding { taken, funds };
-    Some(ReturnValue { cost, funding })
+    ReturnValue { cost, funding }
 }
 
 /// Returns the amounts of a line that have not been returned yet.
@@ -103,6 +171,9 @@ fn remaining_total(line: &Line, total: &LineTotal, left: &LinePortion) -> LineTo
         };
     }
 
+    if left.units.iter().all(|count| *count <= 0) {
+        remaining.units.clear();
+    }
     for (place, units) in remaining.units.iter_mut().enumerate() {
         let count = left.units.get(place).copied().unwrap_or(0);
         units.count = units.count.min(u32::try_from(count).unwrap_or(0));
@@ -218,7 +289,17 @@ pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent
             let Some(sold) = sold.or_insert_with(|| ctx.live.receipt(receipt)) else {
                 continue;
             };
-            let Some(value) = take(sold, number, milli, origin.gift) else {
+            let value = if line.is_adjustment() {
+                Some(take_amount(
+                    sold,
+                    number,
+                    ctx.money(line.refund_minor()),
+                    origin.gift,
+                )?)
+            } else {
+                take(sold, number, milli, origin.gift)
+            };
+            let Some(value) = value else {
                 if failpoints::is("items-refunded-twice") {
                     continue;
                 }

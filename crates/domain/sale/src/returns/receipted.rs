@@ -10,14 +10,15 @@
 
 use catalog::Permission;
 use model::{
-    Cart, Line, LineData, LineDetail, LineTotal, PromotionTotal, ReceiptCode, ReceiptId, Refusal,
-    ReturnBasis, ReturnOrigin, TaxDetail, TaxPartTotal, TaxTotal, portions_taken, truncate_text,
+    Cart, Line, LineData, LineDetail, LineTotal, PromotionTotal, Reason, ReceiptCode, ReceiptId,
+    Refusal, ReturnBasis, ReturnOrigin, SoldReceipt, TaxDetail, TaxPartTotal, TaxTotal,
+    portions_taken, truncate_text,
 };
 use money::{Money, Quantity, Rounding, Unit, apportion};
 
 use crate::cart::items;
 use crate::cart::open::{add_lines, next_line_number};
-use crate::input::parse_quantity;
+use crate::input::{parse_amount, parse_quantity};
 use crate::returns::{lookup, portions};
 use crate::session::employees::require_reason;
 use crate::{Context, Decider, Decision, Result};
@@ -72,6 +73,57 @@ impl Decider<'_> {
 
         let number = next_line_number(self.register)?;
         let line = self.return_line(args, number)?;
+        self.add_refund_line(line)
+    }
+
+    /// Refunds an amount for a line of a receipt, without taking the item back.
+    pub fn refund_amount(&self, receipt: &str, line: u32, amount: &str, reason: &str) -> Decision {
+        self.request_receipt(receipt);
+        self.require(Permission::Return)?;
+
+        let number = next_line_number(self.register)?;
+        let reason = require_reason(reason)?;
+        let amount = parse_amount(amount, self.money(0))?;
+        if amount.is_zero() {
+            return Err(Refusal::bad_amount(Reason::ZeroMovement));
+        }
+
+        let (name, mut sold, source) = self.find_sold_line(receipt, line)?;
+        let gift = ReceiptCode::is_gift(receipt);
+        let value = portions::take_amount(&mut sold, line, amount, gift)?;
+        let origin = ReturnOrigin {
+            basis: ReturnBasis::Adjustment {
+                receipt: name.into(),
+                line,
+            },
+            funding: value.funding,
+            cost: LineTotal {
+                line: number,
+                ..value.cost
+            },
+            reason: truncate_text(&reason),
+            restock: false,
+            gift,
+        };
+
+        let events = self.add_refund_line(Line::from(LineData {
+            number,
+            quantity: Quantity::ONE,
+            unit_price: -origin.cost.extended,
+            deposit: None,
+            price_override: None,
+            detail: LineDetail {
+                variant: source.detail.variant.clone(),
+                returned: Some(Box::new(origin)),
+                ..LineDetail::default()
+            },
+            ..LineData::clone(&source)
+        }))?;
+        self.borrow_receipt(receipt);
+        Ok(events)
+    }
+
+    fn add_refund_line(&self, line: Line) -> Decision {
         self.check_return_period(&line)?;
         check_serial_not_returned(&line, self.register.cart.as_ref(), self.ctx)?;
 
@@ -84,10 +136,9 @@ impl Decider<'_> {
         add_lines(self.register, vec![line], self.ctx)
     }
 
-    fn return_line(&self, args: &ReturnArgs<'_>, number: u32) -> Result<Line> {
-        let reason = require_reason(args.reason)?;
-        let (name, mut sold) = lookup::find_receipt_to_refund(args.receipt, self.ctx)?;
-        let id = name.as_str();
+    /// Returns a receipt's local id, what remains of it after the open sale's returns, and its line with this number.
+    fn find_sold_line(&self, receipt: &str, number: u32) -> Result<(String, SoldReceipt, Line)> {
+        let (name, mut sold) = lookup::find_receipt_to_refund(receipt, self.ctx)?;
         if let Some(by) = &sold.receipt.detail.voided_by {
             return Err(Refusal::ReceiptVoided {
                 receipt: name,
@@ -95,24 +146,36 @@ impl Decider<'_> {
             });
         }
 
-        let source = sold.receipt.lines.iter().find(|l| l.number == args.line);
+        let source = sold.receipt.lines.iter().find(|line| line.number == number);
         let source = source.filter(|line| line.detail.returned.is_none());
-        let source = source.ok_or(Refusal::NoSuchLine { line: args.line })?;
+        let source = source.ok_or(Refusal::NoSuchLine { line: number })?.clone();
+        if source.is_non_merchandise() {
+            return Err(Refusal::NotReturnable {
+                description: source.description.clone(),
+            });
+        }
+
+        let in_cart = portions_taken(self.register.cart.iter().flat_map(Cart::live_lines));
+        if let Some(taken) = in_cart.get(&ReceiptId::from(name.as_str())) {
+            sold.remainder.subtract(taken);
+        }
+        Ok((name, sold, source))
+    }
+
+    fn return_line(&self, args: &ReturnArgs<'_>, number: u32) -> Result<Line> {
+        let reason = require_reason(args.reason)?;
+        let (name, mut sold, ref source) = self.find_sold_line(args.receipt, args.line)?;
+        let id = name.as_str();
+
         let item = self.reference.item(&source.item);
-        let is_final_sale = item.is_some_and(|item| item.selling.not_returnable);
-        if is_final_sale || source.is_non_merchandise() {
+        if item.is_some_and(|item| item.selling.not_returnable) {
             return Err(Refusal::NotReturnable {
                 description: source.description.clone(),
             });
         }
         items::check_serial_matches(source, args.serial, self.ctx)?;
 
-        let source = &source.clone();
         let gift = ReceiptCode::is_gift(args.receipt);
-        let in_cart = portions_taken(self.register.cart.iter().flat_map(Cart::live_lines));
-        if let Some(taken) = in_cart.get(&ReceiptId::from(id)) {
-            sold.remainder.subtract(taken);
-        }
         let left = sold.returnable_milli(source);
         let quantity = match args.quantity {
             Some(text) => parse_quantity(text, source.quantity.unit())?,

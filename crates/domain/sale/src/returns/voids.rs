@@ -204,7 +204,7 @@ fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>)
         Some(Reason::ContainsReturns)
     } else if receipt.day != *day {
         Some(Reason::DifferentDay(receipt.day.to_string()))
-    } else if sold.returned_milli.values().any(|milli| *milli > 0)
+    } else if sold.has_refunds()
         || receipt
             .lines
             .iter()

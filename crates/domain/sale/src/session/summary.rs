@@ -136,6 +136,7 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             ReturnCommand::ReturnUnreceipted { .. } => {
                 (action::RETURN_UNRECEIPTED, Subject::NewLines)
             }
+            ReturnCommand::RefundAmount { .. } => (action::REFUND_AMOUNT, Subject::NewLines),
             ReturnCommand::BottleReturn { .. } => (action::BOTTLE_RETURN, Subject::NewLines),
             ReturnCommand::OverrideRefundMethod { .. } => (action::REFUND_METHOD, Subject::Sale),
             ReturnCommand::VoidReceipt { receipt, .. } => {

@@ -46,8 +46,11 @@ fn is_valid(portion: &Portion) -> bool {
     encoded_len(portion) <= PORTION_BYTES_MAX && is_later_portion(portion, &Portion::default())
 }
 
-fn total_milli(portion: &Portion) -> i64 {
-    (portion.lines.iter()).fold(0, |sum, line| sum.saturating_add(line.milli))
+/// Returns a number that grows with every return and with every refund of an amount.
+fn progress(portion: &Portion) -> i64 {
+    (portion.lines.iter()).fold(portion.value_minor(), |sum, line| {
+        sum.saturating_add(line.milli)
+    })
 }
 
 /// Records a receipt's returns. The receipts that it refers to must be locked.
@@ -110,7 +113,7 @@ pub(super) fn record_reports(tx: &Tx<'_>, store: StoreId, sent: &[Transfer]) -> 
             return None;
         };
         let own = one.returns.get(&store).filter(|own| is_valid(own))?;
-        Some(params![code, store, total_milli(own), Cbor(own)])
+        Some(params![code, store, progress(own), Cbor(own)])
     });
     let sql = "INSERT INTO reported_return (receipt, store, milli, portion) VALUES ($1, $2, $3, $4)
                ON CONFLICT (receipt, store) DO UPDATE SET milli = excluded.milli, portion = excluded.portion

@@ -75,7 +75,7 @@ fn line_measures(item: &ItemLine<'_>, postings: &[Posting]) -> Measures {
     let milli = line.quantity.milli().saturating_mul(each) / 1000;
     if line.detail.returned.is_none() {
         sum.quantity = milli;
-    } else if !line.is_bottle_return() {
+    } else if !line.is_bottle_return() && !line.is_adjustment() {
         sum.quantity = -milli;
     }
     sum
