@@ -1015,6 +1015,7 @@ staff-can-change-quantity = Menge ändern
 staff-can-close-day = Tag einer Kasse abschließen
 staff-can-close-store = Tag der Filiale abschließen
 staff-can-correct-drawer = Lade nachzählen
+staff-can-correct-tender = Zahlungsart eines abgeschlossenen Verkaufs ändern
 staff-can-count-drawer = Lade zählen
 staff-can-count-stock = Bestand zählen
 staff-can-custom-amount = Freien Betrag verkaufen

@@ -1016,6 +1016,7 @@ staff-can-change-quantity = Change a quantity
 staff-can-close-day = Close a register's day
 staff-can-close-store = Close the store's day
 staff-can-correct-drawer = Recount a drawer
+staff-can-correct-tender = Change the payment type of a finished sale
 staff-can-count-drawer = Count the drawer
 staff-can-count-stock = Count stock
 staff-can-custom-amount = Sell a custom amount

@@ -1015,6 +1015,7 @@ staff-can-change-quantity = Cambiar una cantidad
 staff-can-close-day = Cerrar el día de una caja
 staff-can-close-store = Cerrar el día de la tienda
 staff-can-correct-drawer = Repetir el arqueo
+staff-can-correct-tender = Cambiar el tipo de pago de una venta terminada
 staff-can-count-drawer = Hacer el arqueo
 staff-can-count-stock = Contar existencias
 staff-can-custom-amount = Vender un importe libre

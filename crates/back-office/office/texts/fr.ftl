@@ -1015,6 +1015,7 @@ staff-can-change-quantity = Modifier une quantité
 staff-can-close-day = Clôturer la journée d'une caisse
 staff-can-close-store = Clôturer la journée du magasin
 staff-can-correct-drawer = Recompter le tiroir
+staff-can-correct-tender = Changer le moyen de paiement d’une vente terminée
 staff-can-count-drawer = Compter le tiroir
 staff-can-count-stock = Compter le stock
 staff-can-custom-amount = Vendre un montant libre

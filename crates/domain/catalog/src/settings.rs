@@ -794,6 +794,8 @@ pub enum Permission {
     ExceedLimit,
     /// Issue a refund to a tender other than the one used for the original payment.
     OverrideRefundMethod,
+    /// Correct the payment type of a finished sale.
+    CorrectTender,
     /// Void an entire receipt.
     VoidReceipt,
     /// Accept a check.
@@ -874,6 +876,7 @@ impl Permission {
             | Permission::ReturnLate
             | Permission::ReturnUnreceipted
             | Permission::OverrideRefundMethod
+            | Permission::CorrectTender
             | Permission::EditCustomerTerms
             | Permission::EditItem
             | Permission::EraseCustomer

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::topics::by_topic;
 use crate::{
     CartId, DocumentKind, EnteredStockLine, ExpectedSale, PaymentMethod, Refusal, RefusedScan,
-    StockOperation, StockTransferAction,
+    StockOperation, StockTransferAction, TenderKind,
 };
 
 /// A PIN or a badge code. With a badge, the employee number may be empty. Never displayed, logged or
@@ -404,6 +404,9 @@ by_topic! {
             },
             PayIn { amount: String, reason: String },
             PayOut { amount: String, reason: String },
+            /// Corrects the payment type of a finished sale, at the lane that made it. Requires a manager. `from` and `to`
+            /// are `cash`, `standalone-card` or `custom:NAME`.
+            CorrectTender { receipt: String, from: TenderKind, to: TenderKind, reason: String },
             /// Records a blind count and closes the drawer. Anything that is not listed counts as zero. A manager can
             /// repeat it until the day is closed.
             CountDrawer {
@@ -538,6 +541,7 @@ impl Command {
             | Command::Drawer(
                 DrawerCommand::NoSale { reason }
                 | DrawerCommand::PayIn { reason, .. }
+                | DrawerCommand::CorrectTender { reason, .. }
                 | DrawerCommand::PayOut { reason, .. },
             )
             | Command::Return(

@@ -520,6 +520,18 @@ by_topic! {
                 by: EmployeeId,
                 at: LocalTime,
             },
+            /// The payment type of one of this lane's receipts was corrected.
+            TenderCorrected {
+                receipt: crate::ReceiptId,
+                correction: Box<crate::TenderCorrection>,
+                /// Whether the drawer was counted since the sale. The cash then settles that count's difference, and
+                /// the drawer's expected contents do not change.
+                was_counted: bool,
+                reason: String,
+                day: BusinessDay,
+                by: EmployeeId,
+                at: LocalTime,
+            },
             /// The drawer was counted and closed.
             DrawerCounted {
                 /// Each denomination and its count, highest denomination first.

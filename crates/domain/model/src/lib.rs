@@ -43,6 +43,7 @@ mod stock_task;
 mod stored_value;
 mod suspend;
 mod tender;
+mod tender_correction;
 mod terms;
 mod text;
 mod time;
@@ -131,6 +132,7 @@ pub use suspend::{
     TICKET_PREFIX, TakeoverSource, is_suspend_ticket, split_ticket_barcode,
 };
 pub use tender::{DrawerKey, ExpectedSale, PaymentMethod, Tender};
+pub use tender_correction::TenderCorrection;
 pub use terms::{
     COUPON_SERIAL_SEPARATOR, COUPONS_MAX, CartDiscount, CustomerSnapshot, DISCOUNTS_MAX,
     DiscountValue, KeptPrices, PresentedCoupon, PrintedCoupon, PromotionUses, SaleSite, Terms,

@@ -187,6 +187,8 @@ worded! {
         ReceiptVoided { receipt: String, by: String },
         NotVoidable { receipt: String, why: Box<Reason> },
         NotIdentified,
+        NotCorrectable,
+        CorrectAtRegister { register: String },
         RefundTooLarge { left: Money },
         NoDeposit { description: String },
         ReturnLimit { left: Money },

@@ -210,6 +210,9 @@ pub struct Register {
     /// The latest drawer count, which says how much cash the next drawer starts with.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_count: Option<Box<ClosingCount>>,
+    /// The number of receipts that had been printed at the latest count.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub counted_receipts: u64,
     /// Whether this lane has not sold, moved cash or closed its day since the latest count.
     #[serde(default, skip_serializing_if = "is_default")]
     pub may_recount: bool,

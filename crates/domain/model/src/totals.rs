@@ -122,6 +122,9 @@ pub struct Tally {
     /// were suspended here, minus those on sales that were resumed here.
     #[serde(skip_serializing_if = "is_default")]
     pub prepaid: i64,
+    /// The cash that corrections added to `tenders` after its drawer had been counted.
+    #[serde(skip_serializing_if = "is_default")]
+    pub cash_counted_earlier: i64,
     /// The value over (positive) or short (negative) in drawer counts and floats.
     pub over_short: Sum,
     /// Drawer count results.
@@ -155,7 +158,7 @@ accumulate_fields! {
     Tally::merge: receipts, sales, tenders, departments, taxes, taxable, exempt, tax_parts,
     taxable_parts, promotions, hours, cashiers, voided_sales, voided_lines, price_overrides,
     tax_overrides, suspended, resumed, approvals, no_sales, drawer_openings, canceled_payments,
-    refunded_prepayments, bottle_returns, floats, drops, paid_in, paid_out, prepaid, over_short,
+    refunded_prepayments, bottle_returns, floats, drops, paid_in, paid_out, prepaid, cash_counted_earlier, over_short,
     counts, tips, surcharges, cash_back, unpaid_cards, returned_lines, voided_receipts, gift_cards,
     accounts_paid
 }
@@ -210,6 +213,13 @@ impl Tally {
     fn add_drawer_event(&mut self, event: &DrawerEvent) {
         match event {
             DrawerEvent::NoSale { .. } => self.no_sales += 1,
+            DrawerEvent::TenderCorrected {
+                correction,
+                was_counted: true,
+                ..
+            } => self
+                .cash_counted_earlier
+                .accumulate(&correction.cash_minor()),
             DrawerEvent::PrepaymentRefunded { tenders, .. } => {
                 for (kind, amount) in tenders {
                     let sum = self.refunded_prepayments.entry(kind.clone()).or_default();
@@ -300,7 +310,10 @@ impl Tally {
         let taken = self.tenders.get(&TenderKind::Cash).copied();
         let added = [self.floats, taken.unwrap_or_default(), self.paid_in].map(|sum| sum.amount);
         let removed = [self.drops, self.paid_out, self.cash_back].map(|sum| sum.amount);
-        let added = added.into_iter().fold(0, i64::saturating_add);
+        let added = added.into_iter().fold(
+            self.cash_counted_earlier.saturating_neg(),
+            i64::saturating_add,
+        );
         removed.into_iter().fold(added, i64::saturating_sub)
     }
 }

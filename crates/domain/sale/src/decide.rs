@@ -517,6 +517,12 @@ impl Decider<'_> {
             DrawerCommand::CountDrawer { counted, stays } => {
                 self.count_drawer(counted, stays.as_deref())
             }
+            DrawerCommand::CorrectTender {
+                receipt,
+                from,
+                to,
+                reason,
+            } => self.correct_tender(receipt, from, to, reason),
             DrawerCommand::ReportZ => self.report_z(),
         }
     }

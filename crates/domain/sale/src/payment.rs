@@ -2,6 +2,7 @@
 
 pub(crate) mod accounts;
 pub(crate) mod card;
+mod corrections;
 pub(crate) mod ebt;
 pub(crate) mod external;
 pub(crate) mod funding;

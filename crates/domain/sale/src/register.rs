@@ -200,6 +200,7 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
             register.drawer = None;
             register.contents = DrawerContents::default();
             register.last_count = event.closing_count().map(Box::new);
+            register.counted_receipts = register.receipts;
             register.may_recount = true;
         }
         DrawerEvent::ReportedZ { number, .. } => {
@@ -214,6 +215,19 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
         | DrawerEvent::CashMoved { .. }
         | DrawerEvent::PrepaymentRefunded { .. }
         | DrawerEvent::TenderDropped { .. } => {}
+        DrawerEvent::TenderCorrected {
+            receipt,
+            correction,
+            ..
+        } => {
+            if let Some(last) = register
+                .last_receipt
+                .as_mut()
+                .filter(|last| last.id == *receipt)
+            {
+                last.correct(correction);
+            }
+        }
     }
 }
 
@@ -246,6 +260,14 @@ fn update_totals(register: &mut Register, event: &Event) {
     let Some(dated) = event.postings() else {
         return;
     };
+    // The cash of such a correction was already missing, or extra, at the last count.
+    if let Event::Drawer(DrawerEvent::TenderCorrected {
+        was_counted: true, ..
+    }) = event
+    {
+        return;
+    }
+
     let contents = &mut register.contents;
     let mut is_changed = false;
     for (account, debit) in dated.postings.iter().flat_map(Posting::debits) {
@@ -445,7 +467,7 @@ fn remove_numbered<T>(list: &mut Vec<T>, number: u32) {
 }
 
 /// Returns the sequence number within a ticket number.
-fn sequence_number(ticket: &str) -> Option<u64> {
+pub(crate) fn sequence_number(ticket: &str) -> Option<u64> {
     ticket.rsplit_once('-')?.1.parse().ok()
 }
 

@@ -281,6 +281,29 @@ impl Derived {
                     format!("{amount} {reason}").trim_end(),
                 );
             }
+            DrawerEvent::TenderCorrected {
+                receipt,
+                correction,
+                reason,
+                by,
+                ..
+            } => {
+                let approved = origin.by(&by.0);
+                let before = correction
+                    .from
+                    .first()
+                    .map(|tender| format!("{} {}", tender.kind(), tender.amount()));
+                let after = format!(
+                    "{} {} ({reason})",
+                    correction.to.kind(),
+                    correction.to.amount()
+                );
+                let what = key_text(&format!("payment of receipt {receipt}"));
+                self.changes
+                    .push(approved.row(params![0, what, before, Some(after), false]));
+                self.count_action(&approved, "override");
+                self.add_sale_event(origin, &state.number, &Event::Drawer(event.clone()));
+            }
             DrawerEvent::DrawerAssigned { employee, .. } => state.drawer = Some(employee.clone()),
             DrawerEvent::DrawerOpened {
                 float,

@@ -347,6 +347,16 @@ impl FakeStoreState {
                 }
                 self.customers.insert(customer.clone(), Some(known));
             }
+            Event::Drawer(model::DrawerEvent::TenderCorrected {
+                receipt,
+                correction,
+                ..
+            }) => self
+                .receipts
+                .get_mut(receipt.as_str())
+                .unwrap()
+                .receipt
+                .correct(correction),
             Event::Customer(CustomerEvent::CustomersMerged { from, into, .. }) => {
                 self.merged_into.insert(from.clone(), into.clone());
             }

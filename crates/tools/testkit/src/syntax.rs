@@ -186,6 +186,7 @@ const PATTERNS: &[(&str, &str)] = &[
     ),
     ("empties <code> [x=quantity]", "bottle-return"),
     ("otherwise reason...", "override-refund-method"),
+    ("correct <receipt> <from> <to> reason...", "correct-tender"),
     ("void receipt <receipt> reason...", "void-receipt"),
 ];
 
@@ -673,6 +674,15 @@ fn format_drawer_event(event: &DrawerEvent) -> String {
             let tenders = tenders.iter().map(|(kind, sum)| format!("{kind} {sum}"));
             format!("refunded {} by {by}", tenders.format(", "))
         }
+        DrawerEvent::TenderCorrected {
+            receipt,
+            correction,
+            ..
+        } => format!(
+            "{receipt} paid {} {}",
+            correction.to.kind(),
+            correction.to.amount()
+        ),
         DrawerEvent::TenderDropped { kind, amount, .. } => {
             format!("Drop {amount} of {kind}")
         }

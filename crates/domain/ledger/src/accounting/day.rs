@@ -301,6 +301,7 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
             | DrawerEvent::NoSale { at, .. }
             | DrawerEvent::CashMoved { at, .. }
             | DrawerEvent::TenderDropped { at, .. }
+            | DrawerEvent::TenderCorrected { at, .. }
             | DrawerEvent::PrepaymentRefunded { at, .. }
             | DrawerEvent::DrawerCounted { at, .. }
             | DrawerEvent::ReportedZ { at, .. }

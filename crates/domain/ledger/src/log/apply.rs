@@ -408,6 +408,11 @@ impl Rules<'_> {
             Event::Sale(SaleEvent::Resumed { open, .. }) => {
                 self.replace_holds(&Holder::Sale(entry.lane), &[], &open.reservations)?
             }
+            Event::Drawer(model::DrawerEvent::TenderCorrected {
+                receipt,
+                correction,
+                ..
+            }) => self.record_correction(entry, receipt, correction)?,
             Event::Session(SessionEvent::PinRecovered { name, at, .. }) => {
                 self.record_pin_recovery(entry, name, *at)?
             }

@@ -246,6 +246,22 @@ impl Rules<'_> {
         self.raise_conflict(kind, key, entry.id(), with_amount_at_stake(twice, amount))
     }
 
+    /// Records that a payment had another type. A lane can correct only its own receipts.
+    pub fn record_correction(
+        &mut self,
+        entry: &Entry,
+        id: &ReceiptId,
+        correction: &model::TenderCorrection,
+    ) -> Result<()> {
+        if !id.starts_with(&format!("{}-", self.lane_number(entry.lane)?)) {
+            return Ok(());
+        }
+
+        let mut record = self.receipt_record(id)?;
+        record.corrections.push(correction.clone());
+        self.put_receipt_record(id, &record)
+    }
+
     pub fn receipt_record(&self, id: &str) -> Result<ReceiptRecord> {
         self.row_or_default(Table::Receipt, id)
     }

@@ -58,6 +58,11 @@ impl StoreView<'_> {
             attach_charge(&mut receipt, tender, charge);
         }
 
+        record
+            .corrections
+            .iter()
+            .for_each(|one| receipt.correct(one));
+
         let mut remainder = receipt.whole_portion();
         remainder.subtract(&record.taken);
         Ok(Some(SoldReceipt {

@@ -136,6 +136,9 @@ pub struct ReceiptRecord {
     /// The amounts that were refunded to cards, by tender number.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refunded_minor: BTreeMap<u32, i64>,
+    /// The corrections of the receipt's payment types, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub corrections: Vec<model::TenderCorrection>,
     /// The receipt that voided this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voided_by: Option<ReceiptId>,

@@ -974,6 +974,18 @@ fn day_events() -> Vec<Event> {
             by: by(),
             at,
         },
+        DrawerEvent::TenderCorrected {
+            receipt: "1-000007".into(),
+            correction: Box::new(model::TenderCorrection {
+                from: vec![Tender::Cash { amount: usd(2000) }],
+                to: Tender::StandaloneCard { amount: usd(2000) },
+            }),
+            was_counted: true,
+            reason: "wrong key".to_owned(),
+            day,
+            by: by(),
+            at,
+        },
         DrawerEvent::PrepaymentRefunded {
             cart: cart(),
             tenders: vec![(TenderKind::Cash, eur(30_000))],

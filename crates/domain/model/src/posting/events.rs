@@ -245,6 +245,7 @@ impl Event {
                 | DrawerEvent::CashMoved { day, .. }
                 | DrawerEvent::BalancesOpened { day, .. }
                 | DrawerEvent::TenderDropped { day, .. }
+                | DrawerEvent::TenderCorrected { day, .. }
                 | DrawerEvent::DrawerCounted { day, .. },
             ) => Some(*day),
             Event::Card(CardEvent::CardWrittenOff { day, .. }) => Some(*day),
@@ -339,6 +340,28 @@ fn drawer_postings(event: &DrawerEvent) -> Option<(Option<Currency>, Postings)> 
         } if !balances.is_empty() => {
             let postings = balances.iter().map(OpeningBalance::posting);
             Some((Some(*currency), Postings(postings.collect())))
+        }
+        DrawerEvent::TenderCorrected {
+            correction,
+            was_counted,
+            ..
+        } => {
+            let mut all = Postings::default();
+            let removed = correction
+                .from
+                .iter()
+                .map(|tender| tender.clone().negated());
+            for tender in removed.chain([correction.to.clone()]) {
+                all.add_tender(&Account::Checkout, &tender, tender.amount().minor());
+            }
+            if *was_counted {
+                all.add(
+                    Account::OverShort,
+                    Account::Cash,
+                    correction.cash_minor().saturating_neg(),
+                );
+            }
+            Some((Some(correction.to.amount().currency()), all))
         }
         DrawerEvent::TenderDropped { kind, amount, .. } => Some((
             None,

@@ -154,6 +154,9 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             DrawerCommand::PayIn { .. } => (action::PAY_IN, Subject::Cash),
             DrawerCommand::PayOut { .. } => (action::PAY_OUT, Subject::Cash),
             DrawerCommand::CountDrawer { .. } => (action::CLOSE_DRAWER, Subject::Cash),
+            DrawerCommand::CorrectTender { receipt, .. } => {
+                (action::CORRECT_TENDER, Subject::Receipt(receipt))
+            }
             DrawerCommand::ReportZ => (action::REPORT_Z, Subject::Nothing),
         },
         Command::Stock(StockCommand::Transfer { .. }) => (action::TRANSFER_STOCK, Subject::Stock),
@@ -375,6 +378,11 @@ fn event_details(event: &Event, locale: Locale, ctx: &Context<'_>) -> Option<Str
     match event {
         Event::Cart(CartEvent::LineAdded { line, .. }) => Some(receipt(line.receipted_return()?.0)),
         Event::Sale(SaleEvent::CartOpened { voids, .. }) => Some(receipt(&voids.as_ref()?.receipt)),
+        Event::Drawer(DrawerEvent::TenderCorrected { correction, .. }) => {
+            let (old, new) = (correction.from.first()?.kind(), correction.to.kind());
+            let (old, new) = (old.localize(locale), new.localize(locale));
+            Some(approval::Change { new, old }.localize(locale))
+        }
         Event::Drawer(DrawerEvent::DrawerAssigned { employee, .. }) => {
             Some(ctx.reference.employee(employee)?.name)
         }

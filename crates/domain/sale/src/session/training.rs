@@ -62,6 +62,7 @@ pub(crate) fn applies_to(register: &Register, command: &Command) -> bool {
 pub(crate) fn has_external_effects(command: &Command) -> bool {
     match command {
         Command::Session(SessionCommand::SignOut)
+        | Command::Drawer(model::DrawerCommand::CorrectTender { .. })
         | Command::Cart(
             CartCommand::Suspend
             | CartCommand::SaveDocument { .. }

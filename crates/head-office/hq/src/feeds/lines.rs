@@ -26,7 +26,11 @@ pub(super) fn feeds_of(fact: &Fact) -> &'static [Feed] {
             | CartEvent::TaxOverridden { .. }
             | CartEvent::RefundMethodOverridden { .. },
         )
-        | Event::Drawer(DrawerEvent::NoSale { .. } | DrawerEvent::PrepaymentRefunded { .. })
+        | Event::Drawer(
+            DrawerEvent::NoSale { .. }
+            | DrawerEvent::PrepaymentRefunded { .. }
+            | DrawerEvent::TenderCorrected { .. },
+        )
         | Event::Session(SessionEvent::PinRecovered { .. }) => &[Feed::Exceptions],
         _ => &[],
     }

@@ -9,7 +9,7 @@ use catalog::{Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use model::LocalTime;
-use peripherals::{CardTerminal, Peripherals, RegisterState};
+use peripherals::{CardTerminal, Peripherals, RegisterState, Scale};
 use providers::PeerId;
 use replica::{HqSync, MembershipFault, PendingChanges, StoreTime, has_majority_of_copies};
 use tokio::sync::{mpsc, watch};
@@ -135,6 +135,7 @@ pub fn start(
         warnings,
         printer: peripherals.print.status.clone(),
         terminal: started.handle.sources.devices.terminal.subscribe(),
+        scale: started.handle.sources.devices.scale.subscribe(),
         approvals: approvals.open_requests.subscribe(),
         fault: core.replica.watch_fault(),
         unreplicated: UnreplicatedReceipts {
