@@ -223,6 +223,7 @@ pub fn transaction_id(terminal: &str, request: &CardRequest) -> String {
 fn decline(reason: &str) -> CardResponse {
     CardResponse::Declined {
         reason: reason.to_owned(),
+        by_issuer: true,
     }
 }
 

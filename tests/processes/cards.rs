@@ -150,7 +150,7 @@ async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() 
         lane.run_commands("with card 6.00").await;
         lane.wait_for_terminal().await;
         match lane.view().await.register.cards.last_response {
-            Some(CardResponse::Declined { reason }) => Some(reason),
+            Some(CardResponse::Declined { reason, .. }) => Some(reason),
             _ => None,
         }
     };

@@ -77,7 +77,7 @@ impl SimCashier {
             if let Event::Card(CardEvent::CardResponded {
                 request, response, ..
             }) = event
-                && let CardResponse::Declined { reason } = &request.outcome(response)
+                && let CardResponse::Declined { reason, .. } = &request.outcome(response)
             {
                 if matches!(request.operation, CardOperation::Reject { .. }) {
                     self.store

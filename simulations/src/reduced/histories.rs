@@ -226,7 +226,10 @@ impl PureCheckout {
         };
         if self.rng.chance_permille(permille) {
             let reason = "declined".to_owned();
-            return CardResponse::Declined { reason };
+            return CardResponse::Declined {
+                reason,
+                by_issuer: false,
+            };
         }
         let transaction = CardTransaction {
             id: format!("T{}", request.number),

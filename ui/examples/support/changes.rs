@@ -113,6 +113,7 @@ impl FakeLaneState {
             }
             "@declined" => self.answer_card(&CardResponse::Declined {
                 reason: "declined".to_owned(),
+                by_issuer: false,
             }),
             "@in-doubt" => self.answer_card(&CardResponse::Unknown {
                 reason: "Connection refused (os error 111)".to_owned(),

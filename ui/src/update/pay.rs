@@ -210,13 +210,13 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
             if model
                 .pending_card_request()
                 .is_some_and(|next| next.request.number > request.number) => {}
-        CardResponse::Declined { reason }
+        CardResponse::Declined { reason, .. }
             if matches!(request.operation, CardOperation::Reverse { .. }) =>
         {
             let message = model.localize("card-not-reversed");
             model.alert(NoticeKind::Failed, message, &capitalize(reason));
         }
-        CardResponse::Declined { reason } => {
+        CardResponse::Declined { reason, .. } => {
             show_decline(model, request.operation.amount(), reason)
         }
         CardResponse::Unknown { .. } => model.play_sound(Sound::Stop),

@@ -57,6 +57,8 @@ pub enum AdminCommand {
         page: DepartmentId,
         codes: Option<Vec<String>>,
     },
+    /// Raises the limit on offline card payments by this amount, in minor units.
+    RaiseOfflineCardLimit(u32),
     /// Replaces a category's defaults, and passes them on to its items.
     SetCategoryDefaults(catalog::Category, catalog::CategoryDefaults),
     /// Gives every item in a category its defaults, even one that was set apart.

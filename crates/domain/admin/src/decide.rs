@@ -47,6 +47,12 @@ fn try_decide(
         AdminCommand::SetTiles { page, codes } => {
             vec![items::set_tiles(page, codes, state)?.into()]
         }
+        AdminCommand::RaiseOfflineCardLimit(more_minor) => {
+            let mut settings = state.settings().as_ref().clone();
+            let limit = settings.offline_cards.total_limit_minor(settings.currency);
+            settings.offline_cards.sum_max_minor = Some(limit.saturating_add(more_minor.into()));
+            vec![Record::Settings(settings).into()]
+        }
         AdminCommand::SetCategoryDefaults(category, defaults) => {
             whole(categories::set_defaults(category, defaults, state))
         }
@@ -289,6 +295,7 @@ fn command_permit(command: &AdminCommand) -> Option<Permit> {
             Some(Permit::for_setting("tenders"))
         }
         AdminCommand::SetCategoryDefaults(..) => Some(Permit::Catalog),
+        AdminCommand::RaiseOfflineCardLimit(_) => Some(Permit::for_setting("offline_cards")),
         AdminCommand::SaveEmployee(_) => Some(Permit::Staff),
         AdminCommand::SaveRecords(_) | AdminCommand::Import(_) => None,
     }

@@ -136,7 +136,10 @@ impl CardRequest {
         match (&self.operation, response) {
             (CardOperation::Reject { reason, .. }, CardResponse::Approved { .. }) => {
                 let reason = reason.clone();
-                CardResponse::Declined { reason }
+                CardResponse::Declined {
+                    reason,
+                    by_issuer: false,
+                }
             }
             (CardOperation::Reject { card, .. }, CardResponse::Declined { .. }) => {
                 let approval = Box::new(card.approval.clone());
@@ -264,7 +267,12 @@ pub enum CardResponse {
     /// The operation succeeded.
     Approved { approval: Box<CardApproval> },
     /// The operation definitely failed.
-    Declined { reason: String },
+    Declined {
+        reason: String,
+        /// Whether the card was refused, so that another card may work. Otherwise, the terminal or the store failed to take it.
+        #[serde(default, skip_serializing_if = "crate::is_default")]
+        by_issuer: bool,
+    },
     /// The terminal did not report the outcome, so the operation may have succeeded.
     Unknown { reason: String },
 }
@@ -322,6 +330,9 @@ pub struct CardState {
     #[schemars(extend("maxProperties" = DEFERRED_CARDS_MAX))]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deferred: BTreeMap<u64, PendingCardRequest>,
+    /// Whether this lane's terminal gave its last approval of the day without reaching the bank.
+    #[serde(skip_serializing_if = "crate::is_default")]
+    pub is_offline: bool,
     /// The last response, for display.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_response: Option<CardResponse>,
@@ -347,6 +358,11 @@ impl CardState {
         let in_flight = in_flight.filter(|open| open.request.number == number);
         if let Some(open) = &in_flight {
             self.last_response = Some(open.request.outcome(response));
+            if let (CardOperation::Pay { .. }, CardResponse::Approved { approval }) =
+                (&open.request.operation, response)
+            {
+                self.is_offline = approval.offline;
+            }
         }
 
         match (response, in_flight) {

@@ -36,6 +36,7 @@ pub use operations::customers as customer_rules;
 pub use operations::day::{day_to_close, write_off_card};
 pub use operations::stock_review;
 pub use payment::card::handle_card_response;
+pub use payment::offline::offline_cards_left;
 pub use pricing::limits::unavailable_promotions;
 pub use pricing::price::{
     build_basket, build_shopper, explain_promotions, past_basket, price_cart, promotion_hints,

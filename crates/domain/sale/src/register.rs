@@ -208,6 +208,7 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
             register.period = Arc::default();
             register.may_recount = false;
             register.first_sale_day = None;
+            register.cards.is_offline = false;
         }
         DrawerEvent::NoSale { .. }
         | DrawerEvent::BalancesOpened { .. }

@@ -66,6 +66,12 @@ pub struct LaneView {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub foreign_cash: Vec<Currency>,
     pub tenders: crate::TenderOptions,
+    /// What is left of the store's limit on offline card payments. It is set only while this lane's terminal cannot
+    /// reach the bank.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub offline_cards_left: Option<Money>,
+    #[serde(default)]
+    pub has_scale: bool,
     /// The keys that the register would refuse now, with the reasons.
     #[serde(default)]
     pub keys: model::Keys,

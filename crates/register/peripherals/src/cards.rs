@@ -251,6 +251,7 @@ impl CardTerminalActor {
                     );
                     CardResponse::Declined {
                         reason: Refusal::TakenOver { lane }.localize(style.language).0,
+                        by_issuer: false,
                     }
                 }
                 None => terminal.send_request(&request, delivery, style).await,

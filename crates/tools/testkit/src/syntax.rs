@@ -61,7 +61,15 @@ pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardRes
     let argument = words.get(1).filter(|word| !word.starts_with('#'));
     let reason = "the terminal says so".to_owned();
     match words[0] {
-        "declines" => return (number, CardResponse::Declined { reason }),
+        "declines" => {
+            return (
+                number,
+                CardResponse::Declined {
+                    reason,
+                    by_issuer: true,
+                },
+            );
+        }
         "doubts" => return (number, CardResponse::Unknown { reason }),
         _ => {}
     }
@@ -794,7 +802,7 @@ fn format_card_response(response: &CardResponse) -> String {
             format!("approved offline {}", approval.amount)
         }
         CardResponse::Approved { approval } => format!("approved {}", approval.amount),
-        CardResponse::Declined { reason } => format!("declined: {reason}"),
+        CardResponse::Declined { reason, .. } => format!("declined: {reason}"),
         CardResponse::Unknown { reason } => format!("in doubt: {reason}"),
     }
 }

@@ -163,10 +163,10 @@ fn resolution_note(
             };
             exception::CARD_DONE.note().followed_by(action.note())
         }
-        CardResponse::Declined { reason } if is_reversal => {
+        CardResponse::Declined { reason, .. } if is_reversal => {
             exception::NotReversed { reason }.note()
         }
-        CardResponse::Declined { reason } => {
+        CardResponse::Declined { reason, .. } => {
             let not_done = exception::CardNotDone { reason }.note();
             not_done.followed_by(exception::NOTHING_LEFT.note())
         }

@@ -114,7 +114,7 @@ impl Rules<'_> {
 
         match response {
             CardResponse::Unknown { .. } => return Ok(true),
-            CardResponse::Declined { reason } => {
+            CardResponse::Declined { reason, .. } => {
                 self.add_to_exception(number, exception::NotReversed { reason }.note())?;
             }
             CardResponse::Approved { .. } => {

@@ -237,7 +237,10 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
         approval: Box::new(card_approval(1300, "t-1")),
     };
     let reason = || "no answer".to_owned();
-    let declined = || CardResponse::Declined { reason: reason() };
+    let declined = || CardResponse::Declined {
+        reason: reason(),
+        by_issuer: false,
+    };
     let check = |operation, left: &str, approved_text: &str, declined_text: &str| {
         let (mut store, mut a) = one_lane();
         let request = card_request(7, operation);

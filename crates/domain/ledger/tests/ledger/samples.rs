@@ -484,7 +484,10 @@ pub fn card_responses() -> [CardResponse; 3] {
         CardResponse::Approved {
             approval: Box::new(card_approval()),
         },
-        CardResponse::Declined { reason: reason() },
+        CardResponse::Declined {
+            reason: reason(),
+            by_issuer: false,
+        },
         CardResponse::Unknown { reason: reason() },
     ]
 }

@@ -102,6 +102,7 @@ fn approved(charge: &str) -> CardResponse {
 fn declined() -> CardResponse {
     CardResponse::Declined {
         reason: "unknown".to_owned(),
+        by_issuer: false,
     }
 }
 

@@ -263,7 +263,13 @@ pub fn handle_card_response(
         CardResponse::Approved { approval }
             if !late && let Some(reason) = brand_mismatch(register, request, &approval, ctx) =>
         {
-            (CardResponse::Declined { reason }, Some(approval))
+            (
+                CardResponse::Declined {
+                    reason,
+                    by_issuer: false,
+                },
+                Some(approval),
+            )
         }
         response => (response, None),
     };
@@ -322,8 +328,9 @@ fn sanitize_response(response: CardResponse) -> CardResponse {
         CardResponse::Approved { approval } => CardResponse::Approved {
             approval: Box::new(approval.sanitized()),
         },
-        CardResponse::Declined { reason } => CardResponse::Declined {
+        CardResponse::Declined { reason, by_issuer } => CardResponse::Declined {
             reason: sanitize_reason(&reason),
+            by_issuer,
         },
         CardResponse::Unknown { reason } => CardResponse::Unknown {
             reason: sanitize_reason(&reason),

@@ -5,6 +5,7 @@
 //! else has the terminal reverse the approval ([`CardOperation::Reject`]) before it pays for anything. An
 //! approval that cannot be reversed stands, and the store raises an exception.
 
+use catalog::Settings;
 use model::{CardOperation, CardPayment, CardRequest, Cart, Refusal, Register, Tender};
 use money::Money;
 
@@ -24,7 +25,13 @@ pub(super) fn accept_or_reject(
 
     // The reservation enforces the limit across lanes. This check covers every payment that this lane knows of,
     // even while it cannot reach the others.
-    if card.approval.amount.minor() <= allowance_minor(register, ctx) {
+    if card.approval.amount.minor()
+        <= allowance_minor(
+            register,
+            &ctx.settings(),
+            ctx.queries.offline_exposure().minor,
+        )
+    {
         let tender = Tender::Card {
             amount,
             card: card.clone(),
@@ -51,15 +58,25 @@ pub(super) fn accept_or_reject(
     Ok(vec![follow_up_request(register, request, operation, ctx)])
 }
 
+/// Returns what is left of the limit while a register's terminal is offline, and otherwise `None`. `exposure_minor` is
+/// the total of the store's offline payments that have no result yet.
+pub fn offline_cards_left(
+    register: &Register,
+    settings: &Settings,
+    exposure_minor: i64,
+) -> Option<Money> {
+    let left = || allowance_minor(register, settings, exposure_minor).max(0);
+    (register.cards.is_offline).then(|| Money::from_minor(left(), settings.currency))
+}
+
 /// Returns what is left of the limit, as far as this lane knows.
-fn allowance_minor(register: &Register, ctx: &Context<'_>) -> i64 {
+fn allowance_minor(register: &Register, settings: &Settings, exposure_minor: i64) -> i64 {
     let tenders = register.cart.iter().flat_map(|cart| &cart.tenders);
     let offline = tenders.filter(|tender| tender.is_approved_offline());
     let amounts = offline.filter_map(|tender| Some(tender.card()?.approval.amount.minor()));
 
-    let settings = ctx.settings();
     let limit = settings.offline_cards.total_limit_minor(settings.currency);
-    let left = limit.saturating_sub(ctx.queries.offline_exposure().minor);
+    let left = limit.saturating_sub(exposure_minor);
     amounts.fold(left, i64::saturating_sub)
 }
 

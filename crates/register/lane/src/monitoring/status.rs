@@ -9,7 +9,7 @@ use catalog::{Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use model::LocalTime;
-use peripherals::{CardTerminal, Peripherals, RegisterState, Scale};
+use peripherals::{CardTerminal, Peripherals, RegisterState};
 use providers::PeerId;
 use replica::{HqSync, MembershipFault, PendingChanges, StoreTime, has_majority_of_copies};
 use tokio::sync::{mpsc, watch};
@@ -19,6 +19,7 @@ use crate::checkout::approvals::{ApprovalState, Approvals};
 use crate::head_office::status::HqStatusBuilder;
 use crate::register::StartedRegister;
 use crate::register::handle::ReceiptMark;
+use crate::register::needs::Scale;
 use crate::shared::Core;
 
 /// The minimum interval between status updates, so that the status bar adds little load to a busy lane.
@@ -97,6 +98,7 @@ struct ViewBuilder {
     warnings: watch::Receiver<Vec<String>>,
     printer: watch::Receiver<Option<PrinterStatus>>,
     terminal: watch::Receiver<Option<Arc<dyn CardTerminal>>>,
+    scale: watch::Receiver<Option<Arc<dyn Scale>>>,
     /// The open approval requests from this lane and its peers.
     approvals: watch::Receiver<ApprovalState>,
     fault: watch::Receiver<Option<MembershipFault>>,
@@ -135,7 +137,7 @@ pub fn start(
         warnings,
         printer: peripherals.print.status.clone(),
         terminal: started.handle.sources.devices.terminal.subscribe(),
-        scale: started.handle.sources.devices.scale.subscribe(),
+scale: started.handle.sources.devices.scale.subscribe(),
         approvals: approvals.open_requests.subscribe(),
         fault: core.replica.watch_fault(),
         unreplicated: UnreplicatedReceipts {
@@ -190,6 +192,7 @@ impl ViewBuilder {
             Ok(()) = self.warnings.changed() => {}
             Ok(()) = self.printer.changed() => {}
             Ok(()) = self.terminal.changed() => {}
+            Ok(()) = self.scale.changed() => {}
             Ok(()) = self.fault.changed() => {}
             Ok(()) = self.custody.changed() => {}
             // The terminal's prompt has no channel.
@@ -259,6 +262,12 @@ impl ViewBuilder {
             closed_approval: approvals.closed,
             foreign_cash: settings.foreign_cash.iter().map(|of| of.currency).collect(),
             tenders: api::TenderOptions::new(settings, terminal.is_some()),
+            offline_cards_left: sale::offline_cards_left(
+                &register.register,
+                settings,
+                applied.offline_cards_minor,
+            ),
+            has_scale: self.scale.borrow().is_some(),
             keys: register.keys.clone(),
             taxes: applied.taxes.clone(),
             status,

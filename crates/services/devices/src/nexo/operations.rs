@@ -77,7 +77,10 @@ impl Terminal {
                     source: None,
                     ..
                 } => CardResponse::Unknown { reason },
-                _ => CardResponse::Declined { reason },
+                _ => CardResponse::Declined {
+                    reason,
+                    by_issuer: false,
+                },
             };
         }
 
@@ -149,6 +152,7 @@ impl Terminal {
         result.unwrap_or_else(|missing| match missing {
             NoResponse::NeverReceived => CardResponse::Declined {
                 reason: self.localize(terminal::NEVER_RECEIVED),
+                by_issuer: false,
             },
             NoResponse::InDoubt(reason) => CardResponse::Unknown { reason },
         })

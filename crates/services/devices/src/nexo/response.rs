@@ -101,7 +101,9 @@ fn failure_outcome(body: &Value, language: Language) -> CardResponse {
     if error_condition(body) == "InProgress" {
         CardResponse::Unknown { reason }
     } else {
-        CardResponse::Declined { reason }
+        let card_faults = ["Refusal", "InvalidCard", "PaymentRestriction", "WrongPIN"];
+        let by_issuer = card_faults.contains(&error_condition(body));
+        CardResponse::Declined { reason, by_issuer }
     }
 }
 

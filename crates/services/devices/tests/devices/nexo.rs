@@ -75,7 +75,7 @@ fn describe(response: CardResponse) -> String {
             let offline = if approval.offline { " offline" } else { "" };
             format!("{} {card}{offline}", approval.amount)
         }
-        CardResponse::Declined { reason } => format!("declined: {reason}"),
+        CardResponse::Declined { reason, .. } => format!("declined: {reason}"),
         CardResponse::Unknown { reason } => format!("unknown: {reason}"),
     }
 }
