@@ -9,10 +9,10 @@
 
 mod ranking;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use catalog::{BookVersion, Item, ItemId, Language, ProductId, RecordId, fold_text};
+use catalog::{BookVersion, Category, Item, ItemId, Language, ProductId, RecordId, fold_text};
 use itertools::Itertools;
 
 use ranking::Subject;
@@ -48,6 +48,9 @@ pub struct ItemIndex {
     first_words: Vocabulary,
     departments: Vocabulary,
     variants: BTreeMap<ProductId, Vec<ItemId>>,
+    /// The products on sale in each category, without those below it, by folded name. One variant stands for its product.
+    categories: BTreeMap<Category, Vec<(String, ItemId)>>,
+    listed_products: BTreeSet<ProductId>,
 }
 
 struct Page {
@@ -89,10 +92,33 @@ impl ItemIndex {
         self.variants.get(product).map_or(&[], Vec::as_slice)
     }
 
+    /// Returns the categories right below this one that have products on sale.
+    pub fn subcategories(&self, parent: &Category) -> Vec<Category> {
+        let child = |category: &Category| {
+            category
+                .lineage()
+                .tuple_windows()
+                .find(|(_, above)| above == parent)
+                .map(|(child, _)| child)
+        };
+        let children = BTreeSet::from_iter(self.categories.keys().filter_map(child));
+        children.into_iter().collect()
+    }
+
+    /// Returns the folded name and one item of each product on sale in a category or below it, in no particular order.
+    pub fn products_in(&self, category: &Category) -> impl Iterator<Item = &(String, ItemId)> {
+        let inside = self
+            .categories
+            .iter()
+            .filter(|(own, _)| own.lineage().contains(category));
+        inside.flat_map(|(_, products)| products)
+    }
+
     /// Returns whether an index that holds `before` needs no update after it has changed to `after`.
     pub fn is_unaffected(before: &Item, after: &Item) -> bool {
         before.id == after.id
             && before.description == after.description
+            && before.category() == after.category()
             && before.department == after.department
             && before.brand == after.brand
             && before.codes == after.codes
@@ -104,6 +130,15 @@ impl ItemIndex {
         if let Some(product) = item.product() {
             let variants = self.variants.entry(product.clone()).or_default();
             variants.push(item.id.clone());
+        }
+
+        if !item.archived
+            && item
+                .product()
+                .is_none_or(|id| self.listed_products.insert(id.clone()))
+        {
+            let products = self.categories.entry(item.category()).or_default();
+            products.push((fold_text(&item.description), item.id.clone()));
         }
 
         // Strip the two-character prefix that identifies the code type.

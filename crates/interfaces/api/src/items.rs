@@ -1,6 +1,6 @@
 //! The requests and responses for editing items and tiles at a register.
 
-use catalog::{DepartmentId, Item, TaxId};
+use catalog::{Category, DepartmentId, Item, TaxId};
 use money::Quantity;
 use serde::{Deserialize, Serialize};
 
@@ -103,6 +103,21 @@ pub struct DepartmentTiles {
     /// The age limit, if most of its items have one.
     pub age_min: Option<u8>,
     pub tiles: Vec<ItemMatch>,
+    /// The categories right below the department.
+    pub categories: Vec<Category>,
+    /// The number of products in the department, including those without a tile.
+    pub products: usize,
+}
+
+/// A part of the products in a category and in those below it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CategoryPage {
+    /// The categories right below this one.
+    pub categories: Vec<Category>,
+    /// Up to [`TileCatalog::TILES_MAX`] products, ordered by name.
+    pub products: Vec<ItemMatch>,
+    /// The number of products on all pages.
+    pub total: usize,
 }
 
 /// The result of entering an enrollment code.

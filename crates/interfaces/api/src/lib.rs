@@ -41,7 +41,8 @@ pub use devices::{
     TerminalSetup,
 };
 pub use items::{
-    AdminReply, DepartmentTiles, EnrollReply, ItemDetails, SavedRecords, StoreGoods, TileCatalog,
+    AdminReply, CategoryPage, DepartmentTiles, EnrollReply, ItemDetails, SavedRecords, StoreGoods,
+    TileCatalog,
 };
 pub use json::JsonMessage;
 pub use lane::{
@@ -64,5 +65,5 @@ pub use staff::{AccessNotice, EmployeeSummary, IssuedToken};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};
 pub use tenders::{CardTerminalKind, PaymentTypes, TenderOptions};
-pub use variants::{VariantChoice, group_variants, sort_naturally};
+pub use variants::{VariantGrid, VariantRow, group_variants, sort_naturally};
 pub use view::LaneView;

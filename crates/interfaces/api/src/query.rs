@@ -45,7 +45,14 @@ pub struct ItemMatch {
     /// Set if the entry stands for several variants. The other fields then describe the first of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
-    pub variants: Option<crate::VariantChoice>,
+    pub product: Option<catalog::ProductId>,
+    /// Whether the cashier enters the price.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(skip)]
+    pub is_open_price: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
+    pub photo: Option<catalog::PhotoDigest>,
     /// The stock in thousandths. It is set only in a list of variants, for those whose stock is tracked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]

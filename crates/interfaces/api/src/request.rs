@@ -23,7 +23,7 @@ use crate::{
     DeviceSecret, EmployeeSummary, EndOfDayStatus, IssuedToken, ItemDetails, ItemMatch, NewOwner,
     NewStore, PrintableReport, PurchaseSummary, ReceiptList, ReceiptLookup, ReceiptSearch,
     ReceiptVariant, RecoveryKeyText, RestoreFault, RestoreProgress, RestoreRequest, RestoreSummary,
-    SetupFault, StockListKind, StockTaskReply, SuspendedSaleSummary, TileCatalog, VariantChoice,
+    SetupFault, StockListKind, StockTaskReply, SuspendedSaleSummary, TileCatalog, VariantGrid,
     WifiFault, WifiNetwork,
 };
 pub use declare::{Access, Request, Sender};
@@ -37,14 +37,16 @@ declare::requests! {
         fn search_products: Products { text: String } -> Vec<ItemMatch>, Public, [Window];
         /// Searches like `Items`, but also finds archived items.
         fn search_catalog: CatalogItems { text: String } -> Vec<ItemMatch>, Public, [Window];
-        /// Lists the values of a product's next option, such as its sizes.
-        fn variants: Variants { choice: VariantChoice } -> Vec<ItemMatch>, Public, [Window];
+        /// Lists a category's products, starting at this position.
+        fn browse: Browse { category: catalog::Category, start: usize } -> crate::CategoryPage, Public, [Window];
+        /// Arranges a product's variants, with their stock in this store.
+        fn variants: Variants { product: catalog::ProductId } -> VariantGrid, Public, [Window];
         /// Looks up an item by any of its codes, even if it cannot be sold.
         fn details: Item { code: String } -> Box<ItemDetails>, Public, [Window];
         /// Lists the departments and their tiles.
         fn tiles: Tiles -> TileCatalog, Public, [Window];
         /// Returns a photo, unless this lane has yet to receive it.
-        fn photo: Photo { digest: catalog::PhotoDigest } -> Option<catalog::PhotoFile>, Permit::View, [Page];
+        fn photo: Photo { digest: catalog::PhotoDigest } -> Option<catalog::PhotoFile>, Permit::View, [Window, Page];
         /// Stores a photo, so that a change can give it to an item.
         fn keep_photo: KeepPhoto { file: catalog::PhotoFile } -> (), Permit::Catalog, [Page];
         /// Lists the barcodes that were sold as custom amounts and have no item yet, most recent first.
@@ -137,6 +139,9 @@ declare::requests! {
     mod stock as Stock {
         /// Returns an item's current price, and its stock here and in other stores.
         fn check_price: Price { code: String } -> Box<PriceCheck>, Public, [Window, Api];
+        /// Returns the stock of up to 100 items in all other stores together, in thousandths. It is `None` where head
+        /// office has not answered in time.
+        fn check_other_stores: OtherStock { codes: Vec<String> } -> Vec<Option<i64>>, Public, [Window];
         /// Lists up to 500 open transfers, items to count again or items that are running low.
         fn list: StockList { list: StockListKind } -> crate::StockList, Public, [Window, Api];
         /// Moves or counts stock, at most once for each form. This also needs the task's selling permission.

@@ -1,16 +1,24 @@
-//! Presents a product with variants as one entry, and then its options one at a time, such as color and size.
+//! Presents a product with variants as one entry, and then as a grid of its options, such as color by size.
 
-use catalog::{Item, ItemId, ProductId, Variant, fold_text};
+use catalog::{Item, ItemId, Variant, fold_text};
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use crate::ItemMatch;
 
-/// A product, and the values that were chosen for its first options.
+/// The variants of one product, such as its colors by its sizes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VariantGrid {
+    pub columns: Vec<String>,
+    pub rows: Vec<VariantRow>,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct VariantChoice {
-    pub product: ProductId,
-    pub chosen: Vec<String>,
+pub struct VariantRow {
+    /// Empty if the product has only one option.
+    pub label: String,
+    /// One cell per column. It is `None` if the product is not sold in that combination.
+    pub cells: Vec<Option<ItemMatch>>,
 }
 
 /// Describes an item on its own.
@@ -44,10 +52,7 @@ pub fn group_variants(items: &[Item], words: &str, to_match: ToMatch<'_>) -> Vec
         } else if variants[0].id == item.id {
             entries.push(ItemMatch {
                 description: variant.name.clone(),
-                variants: Some(VariantChoice {
-                    product: variant.product.clone(),
-                    chosen: Vec::new(),
-                }),
+                product: Some(variant.product.clone()),
                 ..to_match(item)
             });
         }
@@ -55,64 +60,66 @@ pub fn group_variants(items: &[Item], words: &str, to_match: ToMatch<'_>) -> Vec
     entries
 }
 
-impl VariantChoice {
-    /// Lists the values of the next option in their natural order, each with its stock. An option that has only
-    /// one value is skipped. `items` are the product's variants.
-    pub fn next_entries(
-        &self,
+impl VariantGrid {
+    /// Arranges a product's variants. The columns are the values of its last option, which is usually the size, and
+    /// each row is a combination of the other options. Archived variants are left out.
+    pub fn new(
         items: &[Item],
         stock_milli: &dyn Fn(&ItemId) -> Option<i64>,
         to_match: ToMatch<'_>,
-    ) -> Vec<ItemMatch> {
+    ) -> VariantGrid {
         let on_sale = items.iter().filter(|item| !item.archived);
         let variants = on_sale.filter_map(|item| Some((item, item.selling.variant.as_deref()?)));
-        let mut left =
-            Vec::from_iter(variants.filter(|(_, it)| values(it).starts_with(&self.chosen)));
-        left.sort_by_key(|(_, variant)| variant.position);
+        let variants = variants.sorted_by_key(|(_, variant)| variant.position);
+        let placed = Vec::from_iter(variants.map(|(item, variant)| (item, place(variant))));
 
-        let value_at = |variant: &Variant, at: usize| values(variant).get(at).cloned();
-        let depth = left.iter().map(|(_, it)| it.options.len()).max();
-        let differs = |at: &usize| !left.iter().map(|(_, it)| value_at(it, *at)).all_equal();
-        let option = (0..depth.unwrap_or(0)).find(differs);
+        let mut columns = placed
+            .iter()
+            .map(|(_, (_, column))| column.clone())
+            .unique()
+            .collect_vec();
+        sort_naturally(&mut columns, String::as_str);
 
-        // A variant that no option tells apart gets an entry of its own.
-        let mut groups: Vec<(Option<String>, Vec<_>)> = Vec::new();
-        for &(item, variant) in &left {
-            let value = option.and_then(|at| value_at(variant, at));
-            match groups
-                .iter_mut()
-                .find(|it| value.is_some() && it.0 == value)
-            {
-                Some((_, group)) => group.push((item, variant)),
-                None => groups.push((value, vec![(item, variant)])),
-            }
-        }
-        sort_naturally(&mut groups, |(value, _)| value.as_deref().unwrap_or(""));
+        let mut rows: Vec<VariantRow> = Vec::new();
+        for (item, (label, column)) in placed {
+            let column = columns
+                .iter()
+                .position(|known| *known == column)
+                .expect("every column is listed");
 
-        let entries = groups.into_iter().map(|(_, group)| {
-            let (item, variant) = group[0];
-            let mut chosen = values(variant);
-            if let Some(at) = option.filter(|_| group.len() > 1) {
-                chosen.truncate(at + 1);
-            }
-
-            let levels = group.iter().filter_map(|(item, _)| stock_milli(&item.id));
-            ItemMatch {
-                description: chosen.join(", "),
-                stock_milli: levels.reduce(i64::saturating_add),
-                variants: (group.len() > 1).then(|| VariantChoice {
-                    product: self.product.clone(),
-                    chosen,
-                }),
+            // A variant that no option tells apart gets a row of its own.
+            let is_free = |row: &VariantRow| row.label == label && row.cells[column].is_none();
+            let row = rows.iter().position(is_free).unwrap_or_else(|| {
+                rows.push(VariantRow {
+                    label,
+                    cells: vec![None; columns.len()],
+                });
+                rows.len() - 1
+            });
+            rows[row].cells[column] = Some(ItemMatch {
+                stock_milli: stock_milli(&item.id),
                 ..to_match(item)
-            }
-        });
-        entries.collect()
+            });
+        }
+        sort_naturally(&mut rows, |row| &row.label);
+
+        VariantGrid { columns, rows }
+    }
+
+    /// Returns the cells row by row.
+    pub fn cells(&self) -> impl Iterator<Item = Option<&ItemMatch>> {
+        self.rows
+            .iter()
+            .flat_map(|row| &row.cells)
+            .map(Option::as_ref)
     }
 }
 
-fn values(variant: &Variant) -> Vec<String> {
-    Vec::from_iter(variant.options.iter().map(|(_, value)| value.clone()))
+/// Returns the labels of a variant's row and column.
+fn place(variant: &Variant) -> (String, String) {
+    let mut values = Vec::from_iter(variant.options.iter().map(|(_, value)| value.as_str()));
+    let column = values.pop().unwrap_or_default();
+    (values.join(", "), column.to_owned())
 }
 
 /// Sorts sizes from small to large. Values that cannot be compared, such as colors, keep their order.

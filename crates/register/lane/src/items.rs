@@ -9,8 +9,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin::ItemIndex;
-use api::{ItemDetails, ItemMatch, LaneProblem, format_unit_price, request};
-use catalog::{Item, ItemCode, ItemId, PhotoDigest, PhotoFile, RecordId, Reference};
+use api::{
+    CategoryPage, ItemDetails, ItemMatch, LaneProblem, VariantGrid, format_unit_price, request,
+};
+use catalog::{
+    Category, Item, ItemCode, ItemId, PhotoDigest, PhotoFile, ProductId, RecordId, Reference,
+};
 use ledger::StoreView;
 use replica::LaneError;
 use tokio::sync::Mutex;
@@ -66,14 +70,30 @@ impl request::items::Handler for Items {
         Ok(self.find_items(&text, true).await?)
     }
 
-    async fn variants(&self, _: &Caller, choice: api::VariantChoice) -> Answer<Vec<ItemMatch>> {
+    async fn browse(&self, _: &Caller, category: Category, start: usize) -> Answer<CategoryPage> {
+        let index = self.item_index().await?;
+        let mut products = Vec::from_iter(index.products_in(&category));
+        products.sort_unstable();
+
+        let ids = products.iter().skip(start).map(|(_, id)| id);
+        Ok(self.store.view_tentative(|store| {
+            let page = CategoryPage {
+                categories: index.subcategories(&category),
+                products: tiles::to_tiles(ids, &index, store),
+                total: products.len(),
+            };
+            store.check_read_errors().map(|()| page)
+        })?)
+    }
+
+    async fn variants(&self, _: &Caller, product: ProductId) -> Answer<VariantGrid> {
         let index = self.item_index().await?;
         Ok(self.store.view_tentative(|store| {
-            let ids = index.variants_of(&choice.product);
+            let ids = index.variants_of(&product);
             let items = Vec::from_iter(ids.iter().filter_map(|id| store.item(id)));
             let stock = |id: &ItemId| sale::StoreQueries::stock_milli(store, id);
-            let found = choice.next_entries(&items, &stock, &|item| to_item_match(item, store));
-            store.check_read_errors().map(|()| found)
+            let grid = VariantGrid::new(&items, &stock, &|item| to_item_match(item, store));
+            store.check_read_errors().map(|()| grid)
         })?)
     }
 
@@ -223,6 +243,11 @@ fn matching_items(
     items.take(limit).collect()
 }
 
+/// Returns the digest of an item's photo. An item whose record cannot be read is still listed, without its photo.
+fn photo_of(item: &ItemId, store: &StoreView<'_>) -> Option<PhotoDigest> {
+    store.photo(item).ok()?.digest
+}
+
 /// Builds an item's search result, including the code that a cashier enters to sell the item.
 pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
     let plus = item
@@ -252,7 +277,9 @@ pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
         unit_price: item.exact_price(),
         unit: item.sold_by,
         archived: item.archived,
-        variants: None,
+        product: None,
+        is_open_price: item.selling.open_price,
+        photo: photo_of(&item.id, store),
         stock_milli: None,
     }
 }

@@ -26,6 +26,9 @@ const ROWS_MAX: usize = 500;
 const PAGE_ROWS: usize = 1000;
 /// How long a price check waits for head office. A later response is kept for the next check.
 const LOOKUP_TIMEOUT: Duration = Duration::from_millis(300);
+/// How long a grid of variants waits for head office, and the most variants that it asks about.
+const GRID_TIMEOUT: Duration = Duration::from_secs(3);
+const GRID_ITEMS_MAX: usize = 100;
 /// How long the list of transfers waits for head office's list of stores.
 const STORES_TIMEOUT: Duration = Duration::from_secs(1);
 /// The number of items whose stock in other stores is remembered.
@@ -111,25 +114,31 @@ impl request::stock::Handler for Stock {
     /// If head office does not respond quickly, its last answer is used.
     async fn check_price(&self, _: &Caller, code: String) -> Answer<Box<PriceCheck>> {
         let mut check = self.store.check_price(&code)?;
-        let core = &self.store.core;
-        let lookups = &self.lookups;
-        if let Some(link) = core.hq.link()
-            && let Ok(permit) = lookups.in_flight.clone().try_acquire_owned()
-        {
-            let own = core.clone();
-            let answers = lookups.clone();
-            let item = check.item.clone();
-            let lookup = providers::spawn(async move {
-                let _permit = permit;
-                let asked = HqStockRequest::LookUp(item.clone());
-                if let Some(response) = request(&own, link.as_ref(), asked).await {
-                    answers.record(item, own.clock.monotonic_time(), response.levels);
-                }
-            });
-            core.timeout(LOOKUP_TIMEOUT, lookup).await;
-        }
-        check.other_stores = lookups.get(&check.item, core.clock.monotonic_time());
+        self.ask_head_office(vec![check.item.clone()], LOOKUP_TIMEOUT)
+            .await;
+
+        let now = self.store.core.clock.monotonic_time();
+        check.other_stores = self.lookups.get(&check.item, now);
         Ok(Box::new(check))
+    }
+
+    async fn check_other_stores(&self, _: &Caller, codes: Vec<String>) -> Answer<Vec<Option<i64>>> {
+        let items: Vec<ItemId> = self.store.try_with_context(|ctx| {
+            let codes = codes.iter().take(GRID_ITEMS_MAX);
+            codes
+                .map(|code| Ok(sale::look_up_item(code, ctx)?.0.id))
+                .collect()
+        })?;
+        self.ask_head_office(items.clone(), GRID_TIMEOUT).await;
+
+        let now = self.store.core.clock.monotonic_time();
+        let total = |item| {
+            let levels = self.lookups.get(item, now).into_iter();
+            levels
+                .map(|store| store.milli.max(0))
+                .reduce(i64::saturating_add)
+        };
+        Ok(items.iter().map(total).collect())
     }
 
     async fn list(&self, caller: &Caller, kind: StockListKind) -> Answer<StockList> {
@@ -241,5 +250,32 @@ impl Stock {
         };
         let title = i18n::printout::DeliveryNote { number }.localize(locale);
         Ok((title, note))
+    }
+}
+
+impl Stock {
+    /// Asks for these items' stock in other stores. Answers that arrive after `timeout` are kept for the next check.
+    async fn ask_head_office(&self, items: Vec<ItemId>, timeout: Duration) {
+        let core = &self.store.core;
+        let Some(link) = core.hq.link() else {
+            return;
+        };
+        let Ok(permit) = self.lookups.in_flight.clone().try_acquire_owned() else {
+            return;
+        };
+
+        let own = core.clone();
+        let answers = self.lookups.clone();
+        let lookup = providers::spawn(async move {
+            let _permit = permit;
+            for item in items {
+                let asked = HqStockRequest::LookUp(item.clone());
+                let Some(response) = request(&own, link.as_ref(), asked).await else {
+                    return;
+                };
+                answers.record(item, own.clock.monotonic_time(), response.levels);
+            }
+        });
+        core.timeout(timeout, lookup).await;
     }
 }

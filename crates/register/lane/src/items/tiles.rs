@@ -1,16 +1,18 @@
 //! The tiles that sell an item with one touch.
 //!
 //! By default, a department shows its items that have no barcode. A manager can replace that list, and can
-//! choose favorites. Those lists are settings, so every register shows the same tiles.
+//! choose favorites. Those lists are settings, so every register shows the same tiles. The
+//! window lists the rest of a department after them.
 
 use std::collections::BTreeMap;
 
+use admin::ItemIndex;
 use api::{DepartmentTiles, ItemMatch, StoreGoods, TileCatalog};
 use catalog::{DepartmentId, Item, ItemId, Reference, TaxId};
 use ledger::StoreView;
 use replica::LaneError;
 
-use super::{Items, to_item_match};
+use super::{Items, photo_of, to_item_match};
 use crate::store::PAGE_SIZE;
 
 /// The maximum number of catalog pages to read for default tiles, taxes and age limits.
@@ -37,15 +39,30 @@ impl Survey {
     }
 }
 
-fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
-    let ids = ids.iter().take(TileCatalog::TILES_MAX);
+/// Returns up to [`TileCatalog::TILES_MAX`] tiles. A product shows the first photo that any of its variants has.
+pub(super) fn to_tiles<'a>(
+    ids: impl IntoIterator<Item = &'a ItemId>,
+    index: &ItemIndex,
+    store: &StoreView<'_>,
+) -> Vec<ItemMatch> {
+    let ids = ids.into_iter().take(TileCatalog::TILES_MAX);
     let items = ids.filter_map(|id| store.item(id).filter(|item| !item.archived));
-    let items = Vec::from_iter(items);
-    api::group_variants(&items, "", &|item| to_item_match(item, store))
+    let mut tiles = api::group_variants(&Vec::from_iter(items), "", &|item| {
+        to_item_match(item, store)
+    });
+
+    for tile in &mut tiles {
+        if let (Some(product), None) = (&tile.product, tile.photo) {
+            let mut variants = index.variants_of(product).iter();
+            tile.photo = variants.find_map(|id| photo_of(id, store));
+        }
+    }
+    tiles
 }
 
 impl Items {
     pub(super) async fn tile_catalog(&self) -> Result<TileCatalog, LaneError> {
+        let index = self.refresh_index().await?;
         let mut goods = StoreGoods::default();
         let mut surveys = self.survey_departments(&mut goods).await?;
         self.store.view_tentative(|store| {
@@ -55,10 +72,13 @@ impl Items {
                 let arranged = settings.tiles.get(&department.id).cloned();
                 let ids = arranged
                     .unwrap_or_else(|| TileCatalog::default_tiles(survey.without_barcode.iter()));
-                let defaults = settings.defaults_of(&catalog::Category::new(&department.id, None));
+                let category = catalog::Category::new(&department.id, None);
+                let defaults = settings.defaults_of(&category);
                 let most_common = survey.taxes.into_iter().max_by_key(|(_, count)| *count);
                 DepartmentTiles {
-                    tiles: to_tiles(&ids, store),
+                    tiles: to_tiles(&ids, &index, store),
+                    categories: index.subcategories(&category),
+                    products: index.products_in(&category).count(),
                     tax: defaults.tax.or(most_common.map(|(tax, _)| tax)),
                     age_min: defaults
                         .age_min
@@ -73,7 +93,7 @@ impl Items {
                 .get(&DepartmentId::from(TileCatalog::FAVORITES));
             Ok(TileCatalog {
                 departments: departments.collect(),
-                favorites: favorites.map_or_else(Vec::new, |ids| to_tiles(ids, store)),
+                favorites: favorites.map_or_else(Vec::new, |ids| to_tiles(ids, &index, store)),
                 default_tax: Some(sale::default_tax(store)),
                 goods,
             })
