@@ -46,6 +46,7 @@ pub use pricing::reprice::repriced_total;
 pub use register::{evolve, skip_quarantined};
 pub use returns::duplicates::void_duplicate;
 pub use returns::history::{add_to_history, deduct_returns};
+pub use returns::lookup::match_lines;
 pub use returns::refunds::refund_options;
 pub use session::approvals::{OpenApprovalRequest, approve_remotely, decline_request};
 pub use session::employees::verify_role;

@@ -43,6 +43,8 @@ declare::requests! {
         fn variants: Variants { product: catalog::ProductId } -> VariantGrid, Public, [Window];
         /// Looks up an item by any of its codes, even if it cannot be sold.
         fn details: Item { code: String } -> Box<ItemDetails>, Public, [Window];
+        /// Returns the numbers of those lines of a receipt that sold the item with this code, best match first.
+        fn match_lines: MatchLines { code: String, lines: Vec<model::Line> } -> Vec<u32>, Public, [Window];
         /// Lists the departments and their tiles.
         fn tiles: Tiles -> TileCatalog, Public, [Window];
         /// Returns a photo, unless this lane has yet to receive it.

@@ -114,6 +114,16 @@ impl request::items::Handler for Items {
         })
     }
 
+    async fn match_lines(
+        &self,
+        _: &Caller,
+        code: String,
+        lines: Vec<model::Line>,
+    ) -> Answer<Vec<u32>> {
+        self.store
+            .try_with_context(|ctx| Ok(sale::match_lines(&code, &lines, ctx)))
+    }
+
     async fn tiles(&self, _: &Caller) -> Answer<api::TileCatalog> {
         Ok(self.tile_catalog().await?)
     }

@@ -4,10 +4,11 @@
 //! See [`model::ReceiptCode`] for parsing the codes.
 
 use model::{
-    BASE32_ALPHABET, BearerCode, Cart, ReceiptCode, Refusal, STORE_CREDIT_PREFIX, SoldReceipt,
-    Tender,
+    BASE32_ALPHABET, BearerCode, Cart, Line, ReceiptCode, Refusal, STORE_CREDIT_PREFIX,
+    SoldReceipt, Tender,
 };
 
+use crate::cart::barcodes::find_item;
 use crate::{Context, Result};
 
 /// Returns the number of the store credit issued by a receipt.
@@ -125,4 +126,20 @@ pub(crate) fn refine_refusal(refusal: Refusal, code: &str, ctx: &Context<'_>) ->
         Ok((receipt, _)) => Refusal::ReceiptScanned { receipt },
         Err(refusal) => refusal,
     }
+}
+
+/// Returns the numbers of the lines that sold the item with this code, however it was rung up. Lines with the very same
+/// code come first, because a scale's label also tells packages apart.
+pub fn match_lines(code: &str, lines: &[Line], ctx: &Context<'_>) -> Vec<u32> {
+    let code = code.trim();
+    let item = find_item(code, ctx).ok().map(|found| found.item.id);
+
+    let has_code = |line: &Line| {
+        !code.is_empty() && line.code.trim_start_matches('0') == code.trim_start_matches('0')
+    };
+    let is_match =
+        |line: &&Line| has_code(line) || Some(ctx.reference.current_id(&line.item)) == item;
+    let mut found = Vec::from_iter(lines.iter().filter(is_match));
+    found.sort_by_key(|line| !has_code(line));
+    found.iter().map(|line| line.number).collect()
 }
