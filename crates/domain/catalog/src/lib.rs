@@ -85,7 +85,7 @@ pub use scanner::{
 pub use settings::{
     Declaration as SettingDeclaration, ForeignRate, Group as SettingGroup, Limit, OfflineCards,
     PartialReturns, PastBestBefore, Permission, PointsValue, Protection, SavedDiscount, Settings,
-    TaxRounding, UnreceiptedReturns, WindowSettings, normalize_brand,
+    TaxRounding, UnreceiptedReturns, WindowSettings, normalize_brand, round_to_cash,
 };
 pub use tender_kind::{TenderKind, TenderLocation, TenderProperties};
 pub use tender_rule::TenderRule;

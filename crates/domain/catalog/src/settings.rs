@@ -287,6 +287,9 @@ pub struct WindowSettings {
     /// The minimum roles that the store has changed from their defaults.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub permissions: BTreeMap<Permission, Role>,
+    /// The smallest coin in minor units, or 0 if cash is not rounded.
+    #[serde(default)]
+    pub cash_rounding_minor: i64,
 }
 
 impl From<&Settings> for WindowSettings {
@@ -296,6 +299,7 @@ impl From<&Settings> for WindowSettings {
             receipt_qr: settings.receipt_qr.clone(),
             saved_discounts: settings.saved_discounts.clone(),
             permissions: settings.permissions.clone(),
+            cash_rounding_minor: settings.cash_rounding_minor,
         }
     }
 }
@@ -394,6 +398,16 @@ impl OfflineCards {
         self.sum_max_minor
             .unwrap_or_else(|| currency.approx_minor_for_usd(500))
     }
+}
+
+/// Rounds an amount to the smallest coin, which is `step` minor units.
+pub fn round_to_cash(amount: Money, step: i64) -> Money {
+    if step <= 1 {
+        return amount;
+    }
+    amount
+        .mul_ratio(1, step, money::Rounding::HalfUp)
+        .times(step)
 }
 
 /// Normalizes the name of a card brand, which terminals spell differently. For example, `American Express`

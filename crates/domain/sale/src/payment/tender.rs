@@ -12,7 +12,7 @@ use model::{
     Reason, Receipt, ReceiptDetail, ReceiptId, Refusal, Register, SaleEvent, Tender, TenderKind,
     Totals, sum_unverified,
 };
-use money::{Money, Rounding};
+use money::Money;
 use promotions::CompiledBook;
 
 use crate::input::{min_amount, parse_amount};
@@ -331,7 +331,7 @@ impl<'a> PaymentState<'a> {
         if !self.due.is_negative() && over.minor() > 0 {
             decider.check_drawer_assigned()?;
             // Change is always rounded to the smallest coin.
-            let change = round_to_cash(over, &self.settings);
+            let change = catalog::round_to_cash(over, self.settings.cash_rounding_minor);
             if change != over {
                 let amount = change - over;
                 tenders.push(Tender::Rounding { amount });
@@ -478,7 +478,7 @@ impl Decider<'_> {
         let exact = refunds
             .as_ref()
             .map_or(left, |plan| -plan.default_amount(&TenderKind::Cash));
-        let to_pay = round_to_cash(exact, &paying.settings);
+        let to_pay = catalog::round_to_cash(exact, paying.settings.cash_rounding_minor);
         let amount = match amount {
             None => to_pay,
             Some(text) => {
@@ -486,7 +486,11 @@ impl Decider<'_> {
                 if left.is_negative() { -given } else { given }
             }
         };
-        check_cash(amount, round_to_cash(left, &paying.settings), to_pay)?;
+        check_cash(
+            amount,
+            catalog::round_to_cash(left, paying.settings.cash_rounding_minor),
+            to_pay,
+        )?;
 
         let settles = amount == to_pay || (refunds.is_none() && amount > to_pay);
         match refunds {
@@ -572,15 +576,6 @@ pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> ReceiptId {
     let prefix = if register.is_training { "T" } else { "" };
     let number = register.receipts + u64::from(!failpoints::every(7, "receipt-number-reused"));
     format!("{prefix}{}-{number:06}", ctx.lane_number).into()
-}
-
-/// Rounds an amount to the smallest coin.
-fn round_to_cash(amount: Money, settings: &Settings) -> Money {
-    let step = settings.cash_rounding_minor;
-    if step <= 1 {
-        return amount;
-    }
-    amount.mul_ratio(1, step, Rounding::HalfUp).times(step)
 }
 
 /// `left` is the balance due and `to_pay` its cash part. Both are rounded.
