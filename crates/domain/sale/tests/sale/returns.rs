@@ -127,7 +127,7 @@ fn a_return_is_valued_from_what_other_lanes_have_left() {
 
 #[test]
 fn invalid_returns_get_a_specific_message() {
-    refuse(SOLD, "return 3-000001 1 x 0", "out of range");
+    refuse(SOLD, "return 3-000001 1 x 0", "is not a quantity");
     refuse(SOLD, "return 3-000001 1 x 1.5", "whole number");
     let open = format!("{SOLD} / return 3-000001 1");
     refuse(&open, "line 1 x 2", "is a return");
