@@ -179,7 +179,7 @@ impl Reports {
     /// Lays out the store's report for printing.
     pub fn store_day_document(&self, report: &StoreDay) -> Answer<Document> {
         let settings = self.store.settings()?;
-        let names = self.report_names(&report.sum);
+        let names = self.store.view_tentative(|store| report.names(store))?;
         let now = self.store.view.borrow().now;
         let reprint_log = &self.peripherals.reprint_log;
         Ok(report.lay_out(&settings, &names, now, reprint_log))

@@ -91,6 +91,19 @@ impl StoreDay {
         title.localize(locale)
     }
 
+    /// Looks up the names in the report, including that of the manager who closed the day.
+    pub fn names(&self, store: &ledger::StoreView<'_>) -> Result<ReportNames, ledger::TableError> {
+        let mut names = crate::report_names(&self.sum, store)?;
+        let closer = self
+            .closed
+            .as_ref()
+            .and_then(|closed| catalog::Reference::employee(store, &closed.by));
+        names
+            .cashiers
+            .extend(closer.map(|employee| (employee.id.0, employee.name)));
+        Ok(names)
+    }
+
     /// Lays out the report for printing. It is marked as a reprint if it was printed before.
     pub fn lay_out(
         &self,

@@ -53,7 +53,7 @@ pub fn store_report_document(
     doc.push_centered(&locale.format_date_time(header.at));
     if let Some((by, at)) = header.closed {
         let closed = printout::ClosedBy {
-            by,
+            by: header.names.cashiers.get(&by.0).unwrap_or(&by.0),
             time: locale.format_date_time(at),
         }
         .localize(locale);

@@ -133,7 +133,7 @@ impl Layout {
                     ..
                 } => {
                     let report = StoreDay::read(store, *day, lanes, *unreplicated_receipts)?;
-                    let names = report_names(&report.sum, store)?;
+                    let names = report.names(store)?;
                     // Laying out the report records it as printed.
                     store.check_read_errors()?;
                     let document = report.lay_out(&settings, &names, *at, &self.reprint_log);
