@@ -80,7 +80,7 @@ impl ReceiptWriter {
     pub(crate) fn new(doc: Document, totals: &Totals) -> ReceiptWriter {
         ReceiptWriter {
             locale: doc.locale(),
-            tax_letters: totals.taxes.iter().map(tax_key).zip('A'..='Z').collect(),
+            tax_letters: listed_taxes(totals).map(tax_key).zip('A'..='Z').collect(),
             doc,
         }
     }
@@ -321,7 +321,7 @@ impl ReceiptWriter {
     pub(crate) fn write_taxes(&mut self, totals: &Totals, terms: &Terms) {
         let locale = self.locale;
         let mode = terms.place.tax.rounding_mode;
-        for tax in &totals.taxes {
+        for tax in listed_taxes(totals) {
             let letter = self.tax_letters.get(&tax_key(tax)).copied().unwrap_or(' ');
             let mut label = if tax.included {
                 format!(
@@ -551,6 +551,13 @@ pub(crate) fn approval_text(approval: &CardApproval, locale: Locale) -> Option<S
         (None, true) => Some(printout::APPROVED_OFFLINE.localize(locale).to_owned()),
         (None, false) => None,
     }
+}
+
+/// Returns the taxes that a receipt names. A rate of zero is one of them, but the absence of any tax is not.
+fn listed_taxes(totals: &Totals) -> impl Iterator<Item = &TaxTotal> {
+    let is_untaxed =
+        |tax: &TaxTotal| ["none", model::ACCOUNT_PAYMENT_ID].contains(&tax.tax.0.as_str());
+    totals.taxes.iter().filter(move |tax| !is_untaxed(tax))
 }
 
 fn tax_key(tax: &TaxTotal) -> (TaxId, Rate, bool, bool) {
