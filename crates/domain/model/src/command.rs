@@ -316,7 +316,6 @@ by_topic! {
                 quantity: Option<String>,
                 reason: String,
                 /// Whether the items go back into stock.
-                #[serde(default)]
                 restock: bool,
                 /// The item's serial number, if it has one.
                 #[serde(default)]
@@ -329,7 +328,6 @@ by_topic! {
                 lines: Vec<ReturnedLine>,
                 reason: String,
                 /// Whether the items go back into stock.
-                #[serde(default)]
                 restock: bool,
                 /// The serial numbers of the items that require one, in the order of `lines`.
                 #[serde(default)]
@@ -355,7 +353,6 @@ by_topic! {
                 document: Option<String>,
                 reason: String,
                 /// Whether the items go back into stock. False for damaged items.
-                #[serde(default)]
                 restock: bool,
             },
             /// Refunds a bottle deposit, given the code of the item or of the deposit itself.
