@@ -290,7 +290,13 @@ by_topic! {
                 at: LocalTime,
             },
             /// This lane gave up its open sale because another lane took it over. `to` is that lane's number.
-            Surrendered { open: Box<Cart>, to: u32, at: LocalTime },
+            Surrendered {
+                open: Box<Cart>,
+                to: u32,
+                /// The number of lines that went with the sale. Later ones were added here in ignorance of the takeover.
+                lines_taken: usize,
+                at: LocalTime,
+            },
             /// A suspended sale was resumed here, or another lane's open sale was taken over.
             Resumed {
                 /// The ticket number of the suspended sale, or the takeover id if the sale was taken over.

@@ -77,6 +77,11 @@ pub trait StoreQueries {
         None
     }
 
+    /// Returns the number of lines that went with this sale, once its takeover is committed.
+    fn lines_taken_over(&self, _cart: &Cart) -> Option<usize> {
+        None
+    }
+
     /// Whether a card request was passed to or from another lane in a takeover.
     fn is_card_shared(&self, request: &CardRequest) -> bool {
         request.inherited.is_some()

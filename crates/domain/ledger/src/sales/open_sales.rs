@@ -49,6 +49,8 @@ struct HandoverRecord {
     cart: CartId,
     from: TakeoverSource,
     to: u32,
+    /// The number of lines that moved with the sale.
+    lines: usize,
     counted_minor: i64,
     /// The tenders that moved with the sale.
     tenders: Vec<Tender>,
@@ -118,6 +120,11 @@ impl StoreView<'_> {
     /// Returns the number of the lane that took over a sale. `handover` is the takeover id.
     pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>> {
         Ok(self.handover(handover)?.map(|record| record.to))
+    }
+
+    /// Returns the number of lines that a sale had when it was taken over.
+    pub(crate) fn handover_lines(&self, handover: &str) -> Result<Option<usize>> {
+        Ok(self.handover(handover)?.map(|record| record.lines))
     }
 
     /// Returns whether two lanes have queried the terminal about this request, so that either may have
@@ -387,6 +394,7 @@ impl Rules<'_> {
             cart: cart.id,
             from: from.clone(),
             to,
+            lines: cart.lines.len(),
             counted_minor: paid_minor(&cart.tenders),
             tenders: cart.tenders.clone(),
             awaits_card: from.has_card,

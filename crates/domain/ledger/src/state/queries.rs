@@ -249,6 +249,10 @@ impl sale::StoreQueries for StoreView<'_> {
         self.defer_error(self.takeover_lane(&cart.takeover_id()))?
     }
 
+    fn lines_taken_over(&self, cart: &Cart) -> Option<usize> {
+        self.defer_error(self.handover_lines(&cart.takeover_id()))?
+    }
+
     fn is_card_shared(&self, request: &CardRequest) -> bool {
         self.defer_error(self.is_card_shared(request))
             .unwrap_or(true)

@@ -264,6 +264,7 @@ fn full_line() -> Line {
     line.price_override = Some(reason("dented tin"));
     line.tax.parts = vec![state_tax()];
     line.detail = LineDetail {
+        lowered_price: None,
         free_gift: true,
         variant: "Navy, XL".to_owned(),
         price_excess: 50,
@@ -904,6 +905,7 @@ fn session_events() -> Vec<Event> {
             at,
         }),
         Event::Sale(SaleEvent::Surrendered {
+            lines_taken: 1,
             open: Box::new(paying),
             to: 2,
             at,

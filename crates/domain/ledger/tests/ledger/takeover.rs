@@ -151,6 +151,7 @@ impl Sale {
             "a gives up" => (
                 0,
                 Event::Sale(SaleEvent::Surrendered {
+                    lines_taken: 1,
                     open: cart(0, paid),
                     to: 2,
                     at: fixed_time(),

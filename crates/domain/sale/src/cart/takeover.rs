@@ -108,6 +108,10 @@ pub fn surrender_sale(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
         Event::Sale(SaleEvent::Surrendered {
             open: Box::new(cart.clone()),
             to,
+            lines_taken: ctx
+                .queries
+                .lines_taken_over(cart)
+                .unwrap_or(cart.lines.len()),
             at: ctx.now,
         })
     }))
