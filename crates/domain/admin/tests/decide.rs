@@ -147,6 +147,7 @@ save-product = { shared = { description = "Tea", price = "9" }, options = [["Siz
 save-product = { shared = { description = "Gift card", price = "9" }, options = [["Value", ["9"]]] } | Catalog | loads no balance
 save-product = { item = "tea", shared = {}, options = [["Size", ["S", "L"]]] } | Catalog | Stock { item: ItemId("9010001"), milli: None, cost: Some(
 save-product = { item = "tea", shared.cost = "30", options = [["Size", ["S", "L"]]] } | Costs Catalog | costs you 30.00
+raise-offline-card-limit = 10000 | Security | sum_max_minor: Some(60000)
 set-tiles = { page = "favorites", codes = ["4011"] } | Catalog | {"tiles.favorites"}
 save-employee = { id = "1", name = "Eve", role = "manager", is_active = true } | Staff | [Name("Eve")]
 save-employee = { id = "1", name = "Ada", role = "cashier", is_active = true } | Staff | refused role

@@ -12,7 +12,7 @@ use crate::fixture::Lane;
 
 const CART: &str = "scan yogurt x 2 / scan book";
 const SOLD: &str = "scan yogurt / scan book / scan pen / cash";
-const THREE_LINES: &str = r#"{"type":"return-lines","receipt":"3-000001","reason":"why",
+const THREE_LINES: &str = r#"{"type":"return-lines","receipt":"3-000001","reason":"why","restock":true,
     "lines":[{"line":1},{"line":2},{"line":3}]}"#;
 
 /// Each case has the commands that a manager ran before, the cashier's command, and the expected action,
@@ -34,6 +34,8 @@ const CASES: &[(&str, &str, &str)] = &[
     ("", r#"{"type":"custom-amount","price":"80.00"}"#, "Custom amount |  | 1 Custom amount | 86.40"),
     (SOLD, "return 3-000001 2", "Return | Receipt 3-000001 | 1 book | 10.70"),
     (SOLD, THREE_LINES, "Return | Receipt 3-000001 | 1 yogurt, 1 book, 1 pen | 12.80"),
+    (SOLD, "refund 3-000001 2 1.00 why", "Partial refund | Receipt 3-000001 | 1 book | 1.00"),
+    ("scan book / with standalone", "correct 3-000001 standalone-card cash why", "Change payment type | Cash instead of Card (standalone) | 1 book | 10.70"),
     ("customer 700", "back book why gift", "Return without receipt |  | 1 book | 10.70"),
     ("", "empties 036000291452 x 4", "Bottle return |  | 4 cola | 1.00"),
     ("scan book / cash / return 3-000001 1", "otherwise why", "Refund to another tender |  | 1 book | 10.70"),
@@ -84,7 +86,7 @@ fn parse(text: &str) -> Command {
 
 /// Returns a lane at which a manager ran `commands` and then a cashier without any permissions took over.
 fn lane_after(commands: &str) -> Lane {
-    let mut lane = Lane::after("in 103 7391");
+    let mut lane = Lane::after("in 103 7391").with_settings("standalone_terminal = true");
     lane.run(commands);
     lane.run("lock / in 101 7391");
     let permissions = RESTRICTED.split_whitespace().map(|name| {

@@ -133,7 +133,7 @@ fn scans_weighed_items() {
             scanned: "4011".to_owned(),
             description: "bananas".to_owned(),
             unit: Unit::Kilogram,
-            price: money::Money::from_minor(199, money::Currency::USD).into(),
+            price: Box::new(money::Money::from_minor(129, money::Currency::USD).into()),
             tare_grams: 0
         }
     );
@@ -148,14 +148,14 @@ fn scans_scale_labels() {
 #[test]
 fn refuses_invalid_quantities() {
     for (when, message) in [
-        ("scan 4006381333931 x 0", "out of range"),
-        ("scan 4006381333931 x -1", "out of range"),
+        ("scan 4006381333931 x 0", "is not a quantity"),
+        ("scan 4006381333931 x -1", "is not a quantity"),
         ("scan 4006381333931 x 1.5", "whole number"),
         ("scan 4006381333931 x many", "not a quantity"),
-        ("scan 4006381333931 x 100001", "out of range"),
+        ("scan 4006381333931 x 100001", "is not a quantity"),
         ("scan 4011 x 0.4555", "finer than a gram"),
         ("scan gold x 3", "over the maximum amount for one line"),
-        ("line 1 x 0", "out of range"),
+        ("line 1 x 0", "is not a quantity"),
         ("line 1 x 0.5", "whole number"),
         ("line 2 x 3", "over the maximum amount for one line"),
     ] {
@@ -377,7 +377,10 @@ fn receipt_records_the_sale_details() {
     assert_eq!(receipt.day.to_string(), "2026-11-27");
     assert_eq!(receipt.lines.len(), 1, "voided lines are left out");
     let line = &receipt.lines[0];
-    assert_eq!((line.number, line.unit_price.minor()), (2, 100));
+    assert_eq!(
+        (line.number, line.selling_price().ceiling.minor()),
+        (2, 100)
+    );
     assert_eq!(line.price_override.as_ref().unwrap().reason, "dented");
     assert!(receipt.opened_at < receipt.priced_at);
 }

@@ -204,3 +204,24 @@ fn closing_the_store_ends_the_day_that_was_traded_and_forgotten_ones() {
         assert_refused!(lane.submit("close store"), StoreClosed);
     }
 }
+
+#[test]
+fn a_payment_type_that_is_corrected_after_the_count_settles_the_shortage() {
+    let mut lane =
+        lane_after("drawer 200 / sell / count 200x1").with_settings("standalone_terminal = true");
+    lane.run("correct 3-000001 cash standalone-card wrong key / count 200x1");
+
+    let mut debits = BTreeMap::new();
+    for dated in lane.journal.iter().filter_map(model::Event::postings) {
+        for (account, debit) in dated.postings.iter().flat_map(Posting::debits) {
+            *debits.entry(account.class()).or_insert(0) += debit;
+        }
+    }
+    for class in [AccountClass::OverShort, AccountClass::Undeposited] {
+        assert_eq!(
+            debits.get(&class).copied().unwrap_or(0),
+            0,
+            "{class:?} in {debits:?}"
+        );
+    }
+}

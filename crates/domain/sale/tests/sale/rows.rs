@@ -47,7 +47,7 @@ fn equal_items_share_a_row_and_a_basket_offer_is_listed_once() {
     let cases = [
         ("scan book / scan pen / scan book x 2", "3 book, 1 pen Pen week, Basket"),
         ("scan book / scan book", "2 book Basket"),
-        ("scan book / scan book / price 2 1.00", "1 book, 1 book, Basket"),
+        ("scan book / scan book / price 2 1.00", "1 book, 1 book Discount, Basket"),
         ("scan book / off 1 20% Other / scan book", "1 book Discount 20%, 1 book, Basket"),
         ("scan book / scan bread / off 20% Other", "1 book, 1 bread, Basket, Discount 20%"),
         ("scan book / scan book / merge row 2 / off 2 1.00 Other", "2 book Basket Discount"),
