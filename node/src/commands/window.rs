@@ -256,6 +256,13 @@ impl LanePort for RemoteLane {
             } => self.answer(request_id, async move {
                 kiosk::open(&dir).await.map_err(|_| no_response(locale))?
             }),
+            Query::BackOffice {
+                request: BackOfficeRequest::Attention,
+            } => self.answer(request_id, async move {
+                kiosk::read_attention(&dir)
+                    .await
+                    .map_err(|_| no_response(locale))?
+            }),
             query => {
                 let request = WindowRequest::Query(request_id, query);
                 if self.requests.try_send(request).is_err() {

@@ -28,12 +28,14 @@ pub enum BackOfficeRequest {
     },
     /// Opens a signed-in browser on this register's screen. Only the window can ask this.
     OpenHere,
+    /// Lists what needs attention, as the back office does. Only the window can ask this.
+    Attention,
 }
 
 impl BackOfficeRequest {
     pub(crate) fn permit(&self) -> Permit {
         match self {
-            Self::SetPhoneAccess { .. } | Self::OpenHere => Permit::Manage,
+            Self::SetPhoneAccess { .. } | Self::OpenHere | Self::Attention => Permit::Manage,
             Self::Status | Self::LookUp { .. } | Self::Confirm { .. } | Self::Decline { .. } => {
                 Permit::View
             }
@@ -57,6 +59,17 @@ pub enum BackOfficeReply {
     Opened,
     /// No supported browser is installed on this register.
     NoBrowser,
+    Attention {
+        notices: Vec<AttentionNotice>,
+    },
+}
+
+/// An entry on the back office's *Needs attention* page.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AttentionNotice {
+    pub title: String,
+    pub detail: String,
+    pub at_stake: Option<money::Money>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -29,8 +29,8 @@ mod view;
 pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 pub use admin::EmployeeEdit;
 pub use back_office::{
-    ApprovalStop, BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest,
-    ChangeProgress, ChangeReply, OpenedBalances, StockTaskReply,
+    ApprovalStop, AttentionNotice, BackOfficeReply, BackOfficeRequest, BackOfficeStatus,
+    BrowserRequest, ChangeProgress, ChangeReply, OpenedBalances, StockTaskReply,
 };
 pub use backups::{
     BackupDestination, BackupReply, BackupRequest, BackupStatus, DestinationStatus, RecoveryKeyText,

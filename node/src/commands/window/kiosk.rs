@@ -9,8 +9,11 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use api::{BackOfficeReply, LaneProblem, Query, QueryReply, Update, WindowRequest};
+use reqwest::header::{ACCEPT, COOKIE, SET_COOKIE};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
+
+use super::link;
 
 const BROWSERS: [&str; 4] = [
     "chromium",
@@ -21,6 +24,7 @@ const BROWSERS: [&str; 4] = [
 /// Runs a program until its input closes, so that a browser cannot keep covering the window after a crash.
 const UNTIL_STDIN_CLOSES: &str = r#"exec 3<&0; (read -r _ <&3; kill $$) & exec "$@""#;
 const DEVTOOLS_DISALLOWED: u8 = 2;
+const PAGE_TIMEOUT: Duration = Duration::from_secs(30);
 const PROFILE_DIR: &str = "office-browser";
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// A browser that exits within this time has failed to start.
@@ -94,19 +98,63 @@ impl Drop for Browser {
     }
 }
 
-/// Opens the back office for the manager at the register, in place of any browser that is already open.
-pub(super) async fn open(dir: &Path) -> io::Result<Result<QueryReply, LaneProblem>> {
-    let (mut reader, mut writer) = super::link::connect(dir).await?;
+/// Returns the address that signs in to a session for the manager at the register.
+async fn start_session(
+    reader: &mut link::LinkReader,
+    writer: &mut link::LinkWriter,
+) -> io::Result<Result<String, LaneProblem>> {
     writer
         .send(&WindowRequest::Query(0, Query::KioskLink))
         .await?;
-    let link = loop {
-        if let Update::Reply { reply, .. } = reader.receive_update().await? {
-            match reply {
-                Ok(QueryReply::KioskLink(link)) => break link.0,
-                refusal => return Ok(refusal),
-            }
+    loop {
+        match reader.receive_update().await? {
+            Update::Reply {
+                reply: Ok(QueryReply::KioskLink(link)),
+                ..
+            } => return Ok(Ok(link.0)),
+            Update::Reply {
+                reply: Err(problem),
+                ..
+            } => return Ok(Err(problem)),
+            _ => {}
         }
+    }
+}
+
+/// Reads the back office's *Needs attention* page, so that the window never has a list of its own.
+pub(super) async fn read_attention(dir: &Path) -> anyhow::Result<Result<QueryReply, LaneProblem>> {
+    let (mut reader, mut writer) = link::connect(dir).await?;
+    let link = match start_session(&mut reader, &mut writer).await? {
+        Ok(link) => reqwest::Url::parse(&link)?,
+        Err(problem) => return Ok(Err(problem)),
+    };
+
+    let client = reqwest::Client::builder()
+        .no_proxy()
+        .redirect(reqwest::redirect::Policy::none())
+        .timeout(PAGE_TIMEOUT)
+        .build()?;
+    let signed_in = client.get(link.clone()).send().await?;
+    let cookies = signed_in.headers().get_all(SET_COOKIE).iter();
+    let cookies =
+        Vec::from_iter(cookies.filter_map(|cookie| cookie.to_str().ok()?.split(';').next()));
+
+    let page = client
+        .get(link.join("/attention")?)
+        .header(COOKIE, cookies.join("; "))
+        .header(ACCEPT, "application/json");
+    let notices = page.send().await?.error_for_status()?.json().await?;
+    Ok(Ok(QueryReply::BackOffice(BackOfficeReply::Attention {
+        notices,
+    })))
+}
+
+/// Opens the back office for the manager at the register, in place of any browser that is already open.
+pub(super) async fn open(dir: &Path) -> io::Result<Result<QueryReply, LaneProblem>> {
+    let (mut reader, mut writer) = link::connect(dir).await?;
+    let link = match start_session(&mut reader, &mut writer).await? {
+        Ok(link) => link,
+        Err(problem) => return Ok(Err(problem)),
     };
 
     let turn = SCREEN.lock().await;

@@ -13,10 +13,16 @@ use reports::{CashCountRow, RowRange, TrailCriteria};
 
 use super::stock::{RECENT_DAYS, SiteStock, amount, days_before, sum};
 use crate::widgets::{self, Tint};
-use crate::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, t, table};
+use crate::{
+    Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, SiteRecords, t,
+    table,
+};
 
 /// The number of rows on the Today page.
 const TOP_ROWS: usize = 3;
+/// The number of rows in a register's window.
+const WINDOW_ROWS_MAX: usize = 100;
+const JSON: &str = "application/json";
 /// The number of drawer counts and of reviews that are read.
 const HISTORY: RowRange = RowRange::first(2000);
 /// A smaller cash difference appears only in the cash report.
@@ -285,6 +291,10 @@ pub fn today_section(cx: &Cx) -> OfficeResult<Markup> {
 
 fn page(cx: &Cx) -> PageResult {
     let items = all(cx)?;
+    if cx.header("accept") == Some(JSON) {
+        return for_window(items);
+    }
+
     let (offset, limit) = cx.paging();
     let body = html! {
         (cx.missing_notices(cx.site.today, cx.site.today)?)
@@ -293,6 +303,20 @@ fn page(cx: &Cx) -> PageResult {
         (table::pager(cx, items.len() >= offset + limit))
     };
     cx.page("nav-attention", body)
+}
+
+/// Returns the list for the page of the same name in a register's window.
+fn for_window(items: Vec<AttentionItem>) -> PageResult {
+    let notices = items
+        .into_iter()
+        .take(WINDOW_ROWS_MAX)
+        .map(|item| api::AttentionNotice {
+            title: item.title,
+            detail: item.detail,
+            at_stake: item.at_stake,
+        });
+    let json = serde_json::to_vec(&Vec::from_iter(notices)).map_err(OfficeError::unavailable)?;
+    Ok(PageReply::bytes(JSON, json))
 }
 
 fn row(cx: &Cx, item: &AttentionItem) -> Markup {

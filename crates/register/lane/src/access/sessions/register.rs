@@ -45,9 +45,9 @@ impl request::sessions::Handler for AccessControl {
                 self.enter_code(actor, &code, Some(CodeAnswer::Declined))
                     .await
             }
-            BackOfficeRequest::OpenHere => Err(LaneProblem::invalid(
-                "Only a register's own window can ask that.",
-            )),
+            BackOfficeRequest::OpenHere | BackOfficeRequest::Attention => Err(
+                LaneProblem::invalid("Only a register's own window can ask that."),
+            ),
         }
     }
 
