@@ -95,11 +95,9 @@ impl Checkout {
     pub fn show(&mut self, ui: &mut Ui) {
         let ctx = ui.ctx().clone();
         self.poll(&ctx);
-        for event in ctx.input(|input| input.events.clone()) {
-            for message in keys::decode_event(&event) {
-                self.model.by_touch = false;
-                self.handle_message(&ctx, message);
-            }
+        for message in ctx.input(|input| keys::decode_events(&input.events)) {
+            self.model.by_touch = false;
+            self.handle_message(&ctx, message);
         }
         // This follows the keys, so that a slow frame cannot cut a scan in two.
         let scan_ends_at_ms = self.model.scan_ends_at_ms();
@@ -114,11 +112,21 @@ impl Checkout {
             // The frame that was just drawn is already out of date.
             ctx.request_repaint();
         }
+        // A screen reader presses a button without touching any place.
+        let place = ctx.input(|input| {
+            input
+                .pointer
+                .interact_pos()
+                .filter(|_| input.pointer.any_released())
+        });
         for message in touched {
-            if self.model.is_intentional_touch(&message) {
-                self.model.by_touch = true;
-                self.handle_message(&ctx, message);
-            }
+            let is_press = !matches!(message, Message::NeedsPhoto(_) | Message::Scroll(_));
+            self.model.by_touch |= !matches!(message, Message::NeedsPhoto(_));
+            let message = match place {
+                Some(place) if is_press => Message::Touched(place.into(), Box::new(message)),
+                _ => message,
+            };
+            self.handle_message(&ctx, message);
         }
         self.poll_lane(&ctx);
         self.schedule_repaint(&ctx);

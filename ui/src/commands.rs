@@ -1,7 +1,7 @@
 //! The table of all actions available in the window. It drives buttons, keys, menus, the help screen and
 //! tests. This module does not depend on egui.
 //!
-//! A key has the same meaning on every screen. Digits typed before a key are its argument.
+//! A key has the same meaning on every screen, and when it is pressed again. Digits typed before a key are its argument.
 
 use std::borrow::Cow;
 
@@ -31,6 +31,9 @@ pub enum Key {
     /// A letter pressed together with Ctrl.
     Ctrl(char),
     CtrlDelete,
+    ShiftF12,
+    /// The + key of the numeric keypad, or Ctrl+Enter. No scanner sends either.
+    Commit,
 }
 
 impl Key {
@@ -44,6 +47,8 @@ impl Key {
             Key::PageUp => "PgUp",
             Key::PageDown => "PgDn",
             Key::CtrlDelete => "Ctrl+Del",
+            Key::ShiftF12 => "Shift+F12",
+            Key::Commit => "Ctrl+Enter",
             Key::F(number) => return Cow::Owned(format!("F{number}")),
             Key::Ctrl(letter) => return Cow::Owned(format!("Ctrl+{letter}")),
             other => other.into(),
@@ -54,8 +59,12 @@ impl Key {
 /// An action that the user can trigger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Submits the typed or scanned text.
+    /// Identifies the typed or scanned text. It never commits an amount.
     Submit,
+    /// Presses the key whose label shows the result of the typed value.
+    Commit,
+    /// Accepts a value or a payment that was questioned.
+    Yes,
     /// Goes back exactly one step.
     Back,
     Erase,
@@ -74,8 +83,11 @@ pub enum Action {
     Help,
     Find,
     Quantity,
-    /// Voids the selected line. Repeating the action restores the line.
     VoidLine,
+    /// Restores the line that was voided last.
+    Undo,
+    /// Dismisses the newest refused scan.
+    DismissScan,
     Customer,
     Price,
     /// Suspends the open sale, or resumes a suspended one if no sale is open.
@@ -84,8 +96,10 @@ pub enum Action {
     More,
     PriceCheck,
     Card,
-    /// Tenders the typed amount in cash, or else shows the keypad. Repeating the action tenders the exact amount.
+    /// Tenders the typed amount in cash, or else shows the keypad.
     Total,
+    /// Tenders or refunds the whole balance in cash, or finishes a sale that has none.
+    ExactCash,
     OtherTenders,
     Lock,
     Print,
@@ -176,6 +190,12 @@ pub enum Action {
     VoidReceipt,
     /// Processes a return for the items selected on a receipt.
     ReturnItems,
+    /// Refunds an amount for an item on a receipt, which the customer keeps.
+    RefundAmount,
+    /// Corrects the payment type of a receipt.
+    CorrectTender,
+    /// Raises the limit on offline card payments.
+    AllowOfflineCards,
 }
 
 /// The state of the screen, which determines what input it expects.
@@ -264,8 +284,7 @@ pub struct CommandInfo {
     /// The menu that lists the action.
     pub menu: Option<Menu>,
     second_menu: Option<Menu>,
-    /// The message id for extra help text. The text explains what the key does when it is pressed after
-    /// typing something, or pressed twice.
+    /// The message id for extra help text, which explains what the key does when it is pressed after typing something.
     pub help_id: Option<&'static str>,
     /// The permission that the action needs. The store's settings give its role.
     pub permission: Option<Permission>,
@@ -362,12 +381,12 @@ impl CommandInfo {
 #[rustfmt::skip]
 pub const COMMANDS: &[CommandInfo] = &[
     global_key(Key::Enter, Action::Submit, "action-submit", Icon::CornerDownLeft).help_id("action-submit-help")
-        .sends(&["scan", "sell", "record-refused-scan", "set-up", "machine-time-zone", "join", "restore", "restore-status",
+        .sends(&["scan", "sell", "record-refused-scan", "set-up", "item", "match-lines", "machine-time-zone", "join", "restore", "restore-status",
             "sign-in", "confirm-age", "confirm-birth-date", "coupon"]),
     Menu::Display.row(Action::Help, "action-help", Icon::CircleQuestionMark).function_key(1).everywhere(),
-    row(Action::Find, "action-find", Icon::Search).function_key(2).help_id("action-find-help").sends(&["products", "variants", "tiles"]),
+    row(Action::Find, "action-find", Icon::Search).function_key(2).help_id("action-find-help").sends(&["products", "variants", "tiles", "browse", "photo", "other-stock"]),
     Menu::Line.row(Action::Quantity, "action-quantity", Icon::Hash).function_key(3).help_id("action-quantity-help").sends(&["set-quantity"]),
-    Menu::Line.row(Action::VoidLine, "action-void-line", Icon::Trash2).function_key(4).help_id("action-void-line-help").sends(&["void-line", "void-row", "merge-row"]),
+    Menu::Line.row(Action::VoidLine, "action-void-line", Icon::Trash2).function_key(4).sends(&["void-line", "void-row", "merge-row"]),
     row(Action::Customer, "action-customer", Icon::User).function_key(5).help_id("action-customer-help")
         .sends(&["set-customer", "customers", "customer"]),
     Menu::Line.row(Action::Price, "action-price", Icon::Percent).function_key(6).help_id("action-price-help")
@@ -378,10 +397,15 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::PriceCheck, "action-price-check", Icon::Tag).function_key(10).help_id("action-price-check-help").sends(&["price"]),
     row(Action::Card, "action-card", Icon::CreditCard).function_key(11).help_id("action-card-help").sends(&["tender"]),
     row(Action::Total, "action-total", Icon::Banknote).function_key(12).help_id("action-total-help").sends(&["tender-cash"]),
+    row(Action::ExactCash, "exact", Icon::Banknote).key(Key::ShiftF12).sends(&["tender-cash"]),
+    global_key(Key::Commit, Action::Commit, "action-commit", Icon::Check).help_id("action-commit-help"),
+    global_key(Key::Ctrl('Y'), Action::Yes, "action-yes", Icon::Check),
+    row(Action::Undo, "action-undo-void", Icon::Undo2).key(Key::Ctrl('Z')),
+    row(Action::DismissScan, "action-dismiss-scan", Icon::X).key(Key::Ctrl('N')).sends(&["dismiss-scan"]),
     row(Action::OtherTenders, "action-other-tenders", Icon::Wallet).key(Key::Insert),
     global_key(Key::Escape, Action::Back, "action-back", Icon::ArrowLeft),
     row(Action::VoidLast, "action-void-last", Icon::X).key(Key::CtrlDelete)
-        .sends(&["void-tender", "dismiss-scan", "void-coupon", "void-discount"]),
+        .sends(&["void-tender", "void-coupon", "void-discount"]),
     row(Action::Print, "action-print", Icon::Printer).key(Key::Ctrl('P')).sends(&["print"]),
     row(Action::Email, "action-email", Icon::Mail).key(Key::Ctrl('M')).sends(&["email"]),
     row(Action::GiftReceipt, "action-gift-receipt", Icon::Gift).key(Key::Ctrl('G')).sends(&["print"]),
@@ -453,6 +477,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     manager_row(Action::Wifi, "action-wifi", Icon::Wifi),
     manager_row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug)
         .sends(&["continue-without-lanes"]),
+    manager_row(Action::AllowOfflineCards, "action-allow-offline-cards", Icon::CreditCard).sends(&["admin"]),
 
     Menu::Line.row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).permission(Permission::EditItem).sends(&["item", "admin"]),
     row(Action::CustomAmount, "action-custom-amount", Icon::CirclePlus).key(Key::Ctrl('K')).sends(&["custom-amount"]),
@@ -486,6 +511,8 @@ pub const COMMANDS: &[CommandInfo] = &[
     Menu::Returns.row(Action::BottleReturn, "action-bottle-return", Icon::Recycle).permission(Permission::BottleReturn).sends(&["bottle-return"]),
     row(Action::VoidReceipt, "action-void-receipt", Icon::Ban).key(Key::Ctrl('U')).permission(Permission::VoidReceipt).sends(&["void-receipt"]),
     row(Action::ReturnItems, "action-return-items", Icon::Undo2).sends(&["return", "return-lines"]),
+    row(Action::RefundAmount, "action-refund-amount", Icon::Coins).key(Key::Ctrl('B')).permission(Permission::Return).sends(&["refund-amount"]),
+    row(Action::CorrectTender, "action-correct-tender", Icon::ArrowLeftRight).key(Key::Ctrl('T')).permission(Permission::CorrectTender).sends(&["correct-tender"]),
 ];
 
 /// Returns the command table row for an action.

@@ -6,7 +6,7 @@ use catalog::Role;
 use model::{Refusal, TenderKind};
 
 use crate::commands::{Action, command_info};
-use crate::panel::{ItemPurpose, ListKind, Panel};
+use crate::panel::{ItemPurpose, Panel};
 use crate::payment::{PaymentPanel, action_tender_kind};
 use crate::state::Model;
 
@@ -35,6 +35,7 @@ impl Model {
         match action {
             Action::ContinueWithoutLanes => self.can_continue(),
             Action::TakeOver => has_peers,
+            Action::AllowOfflineCards => view.offline_cards_left.is_some(),
             Action::RedirectPrinting => {
                 let printer = view.status.printer.as_ref();
                 has_peers && printer.is_some_and(|printer| printer.waiting > 0)
@@ -54,8 +55,13 @@ impl Model {
 
     /// Returns whether an action would be accepted now, or would lead to a question or an approval.
     pub fn is_enabled(&self, action: Action) -> bool {
-        let pays = matches!(action, Action::Total | Action::Card | Action::OtherTenders);
-        if pays && (self.disconnected || self.unapplied_input_id().is_some()) {
+        let pays = matches!(
+            action,
+            Action::Total | Action::ExactCash | Action::Card | Action::OtherTenders
+        );
+        // The other payments include canceling those that were made, so that a late item can be sold.
+        let is_unsettled = !self.refused_scans().is_empty() && action != Action::OtherTenders;
+        if pays && (self.disconnected || is_unsettled || self.unapplied_input_id().is_some()) {
             return false;
         }
         self.lane_refusal(action).is_none()
@@ -64,7 +70,7 @@ impl Model {
     /// Returns the reason why the lane would refuse an action.
     pub fn lane_refusal(&self, action: Action) -> Option<&Refusal> {
         let key = match action {
-            Action::Total => TenderKind::Cash.id(),
+            Action::Total | Action::ExactCash => TenderKind::Cash.id(),
             Action::Card => TenderKind::Card.id(),
             Action::Price => "discount",
             Action::Reprice => "quote",
@@ -74,12 +80,14 @@ impl Model {
             // These keys have a second meaning.
             Action::SuspendOrResume if !self.has_sale() => return None,
             Action::Training if self.is_training() => return None,
-            Action::VoidLine if self.just_voided_line.is_some() => return None,
+
             Action::VoidLine if self.lines().is_empty() && self.has_sale() => return None,
             // These need a register that is between sales.
-            Action::TakeOver | Action::CountDrawer | Action::VoidReceipt | Action::Training => {
-                "open-cart"
-            }
+            Action::TakeOver
+            | Action::CountDrawer
+            | Action::VoidReceipt
+            | Action::CorrectTender
+            | Action::Training => "open-cart",
             _ => match action_tender_kind(action) {
                 Some(kind) => kind.id(),
                 None => command_info(action).sends.first()?,
@@ -96,17 +104,19 @@ impl Model {
         match self.panels.last() {
             _ if self.prompt.is_some() || self.sheet().is_some() => Some("not-answered"),
             Some(Panel::Payment(PaymentPanel::Standalone { .. })) => Some("not-answered"),
-            Some(Panel::List(list)) => {
-                let lacks_variant = matches!(list.kind, ListKind::Variants { purpose, .. } if purpose == ItemPurpose::Sell);
-                (lacks_variant || list.auto_pick_single || list.picks_first)
-                    .then_some("not-answered")
+            Some(Panel::Variants(grid)) if grid.purpose == ItemPurpose::Sell => {
+                Some("not-answered")
+            }
+            Some(Panel::List(list)) if list.auto_pick_single || list.picks_first => {
+                Some("not-answered")
             }
             Some(Panel::Receipt(of)) if !of.pending.is_empty() => {
                 Some("notice-choose-return-reason")
             }
-            Some(Panel::Receipt(of)) if of.lines_in_sale(self).is_empty() => {
+            Some(Panel::Receipt(of)) if of.is_returning && of.lines_in_sale(self).is_empty() => {
                 Some("notice-select-return-items")
             }
+
             _ => None,
         }
     }

@@ -11,6 +11,9 @@ pub const ENTRY_CHARS_MAX: usize = 600;
 /// The longest pause between two keys of a scanner, in milliseconds.
 const BURST_PAUSE_MS: u64 = 60;
 
+/// A person can roll fewer keys than this as fast as a scanner.
+const BURST_KEYS_MIN: usize = 4;
+
 /// The text being typed. Its `Debug` output shows only the length, because the text may be a PIN.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct EntryText {
@@ -23,6 +26,8 @@ pub struct EntryText {
     last_key_ms: u64,
     /// Whether the text is a scan that has been normalized, and may now look like a typed number.
     is_scan: bool,
+    /// Whether Enter has followed the text, so that the next character starts a new line.
+    is_entered: bool,
 }
 
 impl EntryText {
@@ -35,6 +40,14 @@ impl EntryText {
 
     pub fn is_scan(&self) -> bool {
         self.is_scan
+    }
+
+    pub fn mark_entered(&mut self) {
+        self.is_entered = true;
+    }
+
+    pub fn is_entered(&self) -> bool {
+        self.is_entered
     }
 
     pub fn text(&self) -> &str {
@@ -56,6 +69,7 @@ impl EntryText {
         self.text.extend(printable.clone());
         self.keys.extend(printable);
         self.is_scan = false;
+        self.is_entered = false;
         self.burst_keys = 0;
     }
 
@@ -84,6 +98,11 @@ impl EntryText {
         self.burst_keys > 0 && now_ms <= self.last_key_ms + BURST_PAUSE_MS
     }
 
+    /// Returns whether the whole text, and a key at `now_ms`, arrived as fast as a scanner's.
+    pub fn is_whole_burst_at(&self, now_ms: u64) -> bool {
+        self.is_burst_at(now_ms) && self.burst_keys >= self.text.chars().count().max(BURST_KEYS_MIN)
+    }
+
     /// Returns when the last key arrived, if at least `count` keys came as fast as a scanner's.
     pub fn burst_end_ms(&self, count: usize) -> Option<u64> {
         (self.burst_keys >= count).then_some(self.last_key_ms)
@@ -93,6 +112,7 @@ impl EntryText {
         self.text.pop();
         self.keys.pop();
         self.burst_keys = 0;
+        self.is_entered = false;
     }
 
     pub fn clear(&mut self) {

@@ -4,8 +4,8 @@
 //!
 //! - Input is normalized once, before it is classified. Only the lane can tell what a code stands for.
 //! - Badges, licenses and bank cards are never sent to the lane as codes, nor left in a field.
-//! - Content decides. Timing only ends a scan that has no suffix, bounds the lines of a license, and tells a short
-//!   label from an amount.
+//! - Content decides. Timing only ends a scan that has no suffix, bounds the lines of a license, and tells a scanned
+//!   word from a typed name. It never decides whether money moves.
 
 use catalog::{code_contains_card_data, is_product_code, scan_readings, unwrap_scan};
 use model::{BearerCode, Pin, ReceiptCode, is_suspend_ticket, split_ticket_barcode};
@@ -13,9 +13,8 @@ use model::{BearerCode, Pin, ReceiptCode, is_suspend_ticket, split_ticket_barcod
 use crate::amounts;
 use crate::commands::ScreenState;
 use crate::entry::{EntryText, is_barcode, parse_item_entry};
-use crate::panel::Panel;
-use crate::payment::PaymentPanel;
-use crate::state::{MissingInput, Model};
+use crate::state::Model;
+use crate::target::{InputTarget, ValueKind};
 
 /// A scan without a suffix has ended after this pause, in milliseconds.
 const SCAN_END_MS: u64 = 300;
@@ -23,8 +22,6 @@ const SCAN_END_MS: u64 = 300;
 const SCAN_TAIL_MS: u64 = 1_000;
 /// Text with fewer digits is more likely a word than a garbled code.
 const GARBLED_DIGITS_MIN: usize = 4;
-/// Nobody types this many digits of an amount as fast as a scanner.
-const LABEL_DIGITS_MIN: usize = 5;
 /// The length of the shortest code of a store's own that is recognized as one.
 pub(crate) const OWN_CODE_CHARS_MIN: usize = 6;
 
@@ -91,11 +88,17 @@ impl Model {
 
     /// Classifies a line that has ended, and notes whether more lines of the same scan may follow.
     pub(crate) fn end_line(&mut self, entry: &EntryText) -> Input {
-        let is_fast =
-            entry.is_burst_at(self.clock_ms) && entry.burst_end_ms(LABEL_DIGITS_MIN).is_some();
-        let is_cash = self.screen_state() == ScreenState::Paying;
+        let takes_codes = matches!(
+            self.input_target(),
+            InputTarget::Item
+                | InputTarget::Search
+                | InputTarget::PanelOption
+                | InputTarget::Value(_)
+        );
         let input = match self.classify(entry) {
-            Input::Typed(code) if is_fast && is_cash => Input::Scan(code),
+            Input::Typed(code) if takes_codes && entry.is_whole_burst_at(self.clock_ms) => {
+                Input::Scan(code)
+            }
             input => input,
         };
 
@@ -174,21 +177,21 @@ impl Model {
         is_complete.then_some(burst_end_ms + SCAN_END_MS)
     }
 
-    /// Returns whether digits in the input line can only be an amount.
+    /// Returns whether digits in the input line are shown as an amount.
     fn is_typing_amount(&self) -> bool {
-        match (&self.prompt, self.panels.last()) {
-            (Some(prompt), _) => prompt.missing == MissingInput::Price,
-            (None, None | Some(Panel::Payment(PaymentPanel::Declined { .. }))) => self.is_paying(),
-            (None, Some(_)) => false,
-        }
+        matches!(
+            self.input_target(),
+            InputTarget::Value(ValueKind::Tender | ValueKind::Price)
+        )
     }
 
-    /// Returns a code that the lane has not seen as it may be shown: a product barcode, a tile's name, or a mask.
+    /// Returns a code that the lane has not seen as it may be shown: a tile's name, a product barcode, or a mask.
     pub fn shown_code<'a>(&'a self, code: &'a str) -> &'a str {
-        if is_product_code(code) {
-            return code;
+        match self.tile(code) {
+            Some(tile) => &tile.description,
+            None if is_product_code(code) => code,
+            None => "••••",
         }
-        self.tile(code).map_or("••••", |tile| &tile.description)
     }
 
     /// Returns the input line as it is shown.
@@ -198,6 +201,11 @@ impl Model {
             // An employee id is masked too, because people often type their PIN first by mistake.
             _ if self.is_asking_for_pin() || self.may_be_secret(&self.entry) => {
                 "•".repeat(text.chars().count())
+            }
+            _ if self.entry.is_entered()
+                && self.input_target() == InputTarget::Value(ValueKind::GiftCard) =>
+            {
+                BearerCode::from(text).to_string()
             }
             Some(currency) if self.is_typing_amount() => {
                 amounts::display(text, currency, self.locale())

@@ -8,13 +8,33 @@ use egui::{Event, ImeEvent, Key, Modifiers};
 use crate::commands::{Action, action_for_key};
 use crate::message::Message;
 
+/// Decodes the events of one frame.
+pub fn decode_events(events: &[Event]) -> Vec<Message> {
+    let mut messages = Vec::new();
+    for event in events {
+        // The keypad's + also types its character.
+        let follows_commit = matches!(messages.last(), Some(Message::Do(Action::Commit)));
+        if !(follows_commit && matches!(event, Event::Text(text) if text == "+")) {
+            messages.extend(decode_event(event));
+        }
+    }
+    messages
+}
+
 /// Decodes one event. Text with line breaks, such as a pasted list, becomes several inputs.
-pub fn decode_event(event: &Event) -> Vec<Message> {
+fn decode_event(event: &Event) -> Vec<Message> {
     match event {
         Event::Text(text) | Event::Ime(ImeEvent::Commit(text)) => {
             vec![Message::Typed(text.clone())]
         }
         Event::Paste(text) => split_pasted_text(text),
+        // Only the numeric keypad has a physical + key. A scanner types that character with Shift.
+        Event::Key {
+            physical_key: Some(Key::Plus),
+            pressed: true,
+            repeat: false,
+            ..
+        } => vec![Message::Do(Action::Commit)],
         // Scanners type the GS1 group separator as Ctrl+].
         Event::Key {
             physical_key: Some(Key::CloseBracket),
@@ -84,6 +104,7 @@ fn may_repeat(action: Action) -> bool {
 fn key_action(key: Key, modifiers: Modifiers) -> Option<Action> {
     let keycap = match key {
         Key::Tab if modifiers.shift => "Shift+Tab",
+        Key::F12 if modifiers.shift => "Shift+F12",
         Key::Escape => "Esc",
         Key::Delete => "Del",
         Key::Insert => "Ins",
@@ -119,6 +140,8 @@ mod tests {
             (press(Key::Enter, true, none), "[]"),
             (press(Key::F12, true, none), "[]"),
             (press(Key::F12, false, none), "[Do(Total)]"),
+            (press(Key::F12, false, Modifiers::SHIFT), "[Do(ExactCash)]"),
+            (press(Key::Enter, false, Modifiers::COMMAND), "[Do(Commit)]"),
             (press(Key::ArrowUp, true, none), "[Do(Up)]"),
             (press(Key::F4, false, Modifiers::ALT), "[]"),
             (press(Key::L, false, Modifiers::COMMAND), "[Do(Lock)]"),

@@ -9,6 +9,8 @@
 //! runs. All colors and sizes are defined in [`theme`], and all localized text is looked up through
 //! [`texts`].
 //!
+//! [`target`] decides what typed text is for, and [`touch`] what a second tap does.
+//!
 //! The sale is owned by the lane, which the window reaches through [`api::LanePort`]. This crate never reads
 //! the wall clock or uses the network. The only file it reads holds this screen's display settings. For tests
 //! and scripts, it can also write the screen's [`contents`] to a file.
@@ -20,8 +22,8 @@ pub mod amounts;
 mod bare_x11;
 pub mod checkout;
 pub mod commands;
+mod commit;
 pub mod contents;
-pub mod double_tap;
 mod enabled;
 pub mod entry;
 pub mod fit;
@@ -32,6 +34,7 @@ pub mod message;
 pub mod numbers;
 pub mod panel;
 pub mod payment;
+pub mod pending;
 mod price_details;
 pub mod receipt_code;
 pub mod registers;
@@ -43,8 +46,10 @@ pub mod sound;
 pub mod staff;
 pub mod state;
 pub mod status;
+pub mod target;
 pub mod theme;
 pub mod tiles;
+pub mod touch;
 pub mod update;
 pub mod view;
 mod window;

@@ -39,13 +39,17 @@ pub enum Message {
     Sell(String),
     /// Switches to a page of item tiles, or to the keypad.
     Page(crate::tiles::TileView),
-    /// A cash button was touched. The value is the amount as text, or `None` for the exact amount due.
-    Cash(Option<String>),
+    /// The button of a bill was touched. The value is its amount as text.
+    Cash(String),
+    /// A tile with this photo is on screen, and the photo has not been requested yet.
+    NeedsPhoto(catalog::PhotoDigest),
+    /// A control was touched at this place, in points. The message is the control's own.
+    Touched([f32; 2], Box<Message>),
     /// The × next to a tender, coupon or discount was touched.
     Void(VoidTarget),
     /// Shows the next page of tenders.
     NextTenderPage,
-    /// Dismisses the refused scan with this code.
+    /// Dismisses one refused scan with this code.
     Dismiss(String),
     /// Shows the next page of refused scans.
     NextRefusedPage,

@@ -15,6 +15,7 @@ pub enum Panel {
     /// Employees and a PIN pad, which fill the window.
     Pin(PinPrompt),
     List(ListPanel),
+    Variants(Box<VariantPanel>),
     Payment(crate::payment::PaymentPanel),
     Receipt(Box<ReturnSelection>),
 }
@@ -24,17 +25,19 @@ impl Panel {
     pub fn item_purpose(&self) -> Option<ItemPurpose> {
         match self {
             Panel::List(ListPanel {
-                kind: ListKind::Items { purpose, .. } | ListKind::Variants { purpose, .. },
+                kind: ListKind::Items { purpose, .. },
                 ..
             }) => Some(*purpose),
+            Panel::Variants(grid) => Some(grid.purpose),
             _ => None,
         }
     }
 }
 
 /// The action to perform on an item picked from the search results.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ItemPurpose {
+    #[default]
     Sell,
     PriceCheck,
     BottleReturn,
@@ -51,12 +54,7 @@ pub enum ListKind {
         /// still turn out to be an item code instead of a name.
         auto_opened: bool,
     },
-    /// The values of a product's next option.
-    Variants {
-        name: String,
-        purpose: ItemPurpose,
-        quantity: Option<String>,
-    },
+
     Customers,
     SuspendedSales,
     OpenSales,
@@ -78,7 +76,7 @@ impl ListKind {
                 purpose: ItemPurpose::BottleReturn,
                 ..
             } => "action-bottle-return",
-            ListKind::Items { .. } | ListKind::Variants { .. } => "action-find",
+            ListKind::Items { .. } => "action-find",
             ListKind::Customers => "action-customer",
             ListKind::OpenSales => "action-take-over",
             ListKind::SuspendedSales => "action-hold-list",
@@ -122,6 +120,17 @@ impl ListPanel {
         }
     }
 
+    /// Returns whether the list opened by itself while the cashier was typing.
+    pub fn is_for_typed_name(&self) -> bool {
+        matches!(
+            self.kind,
+            ListKind::Items {
+                auto_opened: true,
+                ..
+            }
+        )
+    }
+
     /// Returns whether the search text is complete, and waits for its results.
     pub fn is_entered(&self) -> bool {
         self.kind.is_search() && (self.picks_first || self.auto_pick_single)
@@ -142,18 +151,37 @@ pub enum RowAction {
     #[default]
     Nothing,
     Sell(String),
-    /// Opens the variants of the product with this name.
-    Variants(String, api::VariantChoice),
+    /// Opens the variants of a product, one of which has this code.
+    Variants(String, catalog::ProductId),
     /// Closes the list and sends a command.
     Send(Box<model::Command>),
     Receipt(String),
     Do(Action),
 }
 
-/// A receipt from which items are being returned.
+/// The variants of a product, to choose one from.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct VariantPanel {
+    pub name: String,
+    /// The code of any of the variants.
+    pub code: String,
+    pub purpose: ItemPurpose,
+    pub quantity: Option<String>,
+    /// The query for the grid, and then the one for the stock in other stores.
+    pub ticket: Option<RequestId>,
+    pub grid: api::VariantGrid,
+    /// The stock in other stores, in thousandths, by code.
+    pub elsewhere_milli: BTreeMap<String, i64>,
+    /// The cell that the arrow keys have moved to, counted row by row.
+    pub selected: Option<usize>,
+}
+
+/// A receipt that is being looked at, or from which items are being returned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReturnSelection {
     pub found: ReceiptLookup,
+    /// Whether the cashier has chosen to return items. Until then, a scanned item is sold.
+    pub is_returning: bool,
     /// The receipt's rows of sold items.
     pub rows: Vec<model::Row>,
     /// The selected quantities that are not in the sale yet, in thousandths, by line of the receipt.
@@ -171,6 +199,7 @@ impl ReturnSelection {
         rows.retain(|row| found.returns.iter().any(|it| it.line == row.line.number));
         ReturnSelection {
             found,
+            is_returning: false,
             rows,
             pending: BTreeMap::new(),
             lines_before,
@@ -225,16 +254,5 @@ impl ReturnSelection {
     pub fn selected_milli(&self, model: &Model, place: usize) -> i64 {
         let rest = self.unselected(model, place).into_iter();
         self.returnable_milli(place) - rest.map(|(_, milli)| milli).sum::<i64>()
-    }
-
-    /// Returns the index of a row that has this code and is not yet fully selected for return.
-    pub fn selectable_line_index(&self, model: &Model, code: &str) -> Option<usize> {
-        (0..self.rows.len()).find(|place| {
-            let has_code = self.found.receipt.lines.iter().any(|line| {
-                self.rows[*place].numbers.contains(&line.number)
-                    && line.code.trim_start_matches('0') == code.trim_start_matches('0')
-            });
-            has_code && self.selected_milli(model, *place) < self.returnable_milli(*place)
-        })
     }
 }

@@ -1,6 +1,5 @@
 //! The state of a payment at the register, and the panels that it uses. This module does not depend on egui.
 
-use api::RequestId;
 use itertools::Itertools;
 use model::{
     Command, ExpectedSale, PaymentMethod, RefundOption, RefusedScan, Tender, TenderCommand,
@@ -17,8 +16,7 @@ use crate::state::Model;
 pub struct PaymentScreen {
     /// Whether the running job was entered before the sale's current balance was on screen.
     pub is_balance_unseen: bool,
-    /// A scan that was refused during payment. It is recorded unless the query finds a gift card.
-    pub gift_card_lookup: Option<(RequestId, RefusedScan)>,
+
     /// The tenders that the command in flight removes from the sale.
     pub removed_tenders: Vec<Tender>,
     /// Whether the cashier asked to cancel the pending card request, which the terminal reports as a decline.
@@ -68,13 +66,22 @@ impl PaymentAttempt {
         })
     }
 
-    /// Returns the key that started the attempt. Pressing it again confirms a warning.
-    pub fn key(&self) -> Option<Action> {
-        match self.with {
-            None => Some(Action::Total),
-            Some(PaymentMethod::Card { .. }) => Some(Action::Card),
-            Some(_) => None,
+    /// Returns the label of a key that makes this attempt.
+    pub fn label(&self, model: &Model) -> String {
+        if self.with.is_none() {
+            return model.cash_label(self.money());
         }
+        let id = if self.sale.due.is_negative() {
+            "commit-refund"
+        } else {
+            "commit-tender"
+        };
+        t!(
+            model,
+            id,
+            amount = self.money(),
+            tender = self.kind().localize(model.locale())
+        )
     }
 
     /// Whether the attempt records a transaction on the standalone terminal.
@@ -127,9 +134,17 @@ pub enum PaymentWarning {
     TotalChanged,
     /// A change to the sale is waiting for approval.
     UnfinishedChange,
-    /// The cash tendered is implausibly large.
-    LargeCash,
-    RefusedScans,
+}
+
+/// The reason why a card paid nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CardFailure {
+    /// The card was refused, so another one may work.
+    Declined,
+    /// The bank is unreachable, and the amount is above what is left of the store's limit.
+    OverOfflineLimit,
+    /// The terminal failed, or the payment was canceled there.
+    NotCompleted,
 }
 
 /// An entry in the list of payment methods.
@@ -162,10 +177,10 @@ pub enum PaymentPanel {
         attempt: PaymentAttempt,
     },
     /// Asks for the outcome on the standalone card terminal.
-    Standalone {
-        attempt: PaymentAttempt,
-    },
-    Declined {
+    Standalone { attempt: PaymentAttempt },
+    /// The card terminal has not taken or refunded `amount`.
+    Failed {
+        failure: CardFailure,
         amount: Money,
         reason: String,
     },
@@ -177,9 +192,9 @@ impl PaymentPanel {
         match self {
             PaymentPanel::Methods { .. } => "prompt-number",
             PaymentPanel::Confirm { .. } | PaymentPanel::Standalone { .. } => {
-                "payment-confirm-keys"
+                "prompt-choose-answer"
             }
-            PaymentPanel::Declined { .. } => "payment-choose-method",
+            PaymentPanel::Failed { .. } => "payment-choose-method",
         }
     }
 }
@@ -187,7 +202,7 @@ impl PaymentPanel {
 /// Returns the key that refunds with a kind of tender.
 pub fn refund_key(kind: &TenderKind) -> Action {
     match kind {
-        TenderKind::Cash => Action::Total,
+        TenderKind::Cash => Action::ExactCash,
         kind if kind.is_card() => Action::Card,
         _ => Action::OtherTenders,
     }

@@ -7,6 +7,7 @@
 //! Invariants:
 //!
 //! - The Enter that ends a scanned code never presses a button.
+//! - No Enter presses a button that commits money. Such a button states its result, and has a key of its own.
 //! - A page beside the sale never holds up a scan: it closes, and the item is sold.
 //! - No button can be pressed while a command or a request of the sheet is unanswered.
 //! - A sheet is shown only to the employee who opened it, and never while the register is locked. A sheet

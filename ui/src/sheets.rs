@@ -4,6 +4,7 @@ pub mod add_register;
 pub(crate) mod back_office;
 pub(crate) mod backup;
 pub(crate) mod calibration;
+pub(crate) mod corrections;
 pub(crate) mod custom_amount;
 pub(crate) mod customers;
 pub(crate) mod devices;

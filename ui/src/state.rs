@@ -1,23 +1,24 @@
 //! The state of the checkout window. It depends on neither egui nor a clock: the lane supplies the sale, and
 //! the window supplies the elapsed time.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use api::{CustomerProfile, LaneView, Mode, Query, RequestId};
-use catalog::{Language, RecordId};
+use catalog::{Language, PhotoDigest, PhotoFile, RecordId};
 use devices::{PrintKind, ReceiptStyle, receipt_document, render_text};
 use model::{
     ApprovalRequest, Cart, CartPhase, Command, ItemCommand, Line, LocalTime, PendingCardRequest,
     Receipt, Register, Row, Rows, Totals,
 };
-use money::{Money, Unit};
+use money::{Money, Unit, UnitPrice};
 use serde::{Deserialize, Serialize};
 
 use crate::commands::{Action, ScreenState};
 use crate::entry::EntryText;
-use crate::message::{Effect, Message};
-use crate::panel::{ListKind, ListPanel, Panel};
+use crate::message::Effect;
+use crate::panel::{ListKind, ListPanel, ListRow, Panel};
+use crate::pending::{Check, Lookup};
 use crate::staff::{PendingApproval, StaffState};
 use crate::texts::localize;
 
@@ -29,9 +30,6 @@ pub const SLOW_COMMAND_MS: u64 = 400;
 
 /// The delay before retrying when the lane is unavailable, in milliseconds.
 pub const RETRY_DELAY_MS: u64 = 1_000;
-
-/// How long to ignore touches after the on-screen controls change, in milliseconds.
-pub const TOUCH_DEBOUNCE_MS: u64 = 250;
 
 /// The maximum number of search results shown.
 pub const SEARCH_RESULTS_MAX: usize = 50;
@@ -73,12 +71,10 @@ pub enum Job {
     Restore {
         line: u32,
     },
-    /// A touch on a cash button. An `amount` of `None` means the exact amount due.
+    /// A press of Exact cash or of a bill. An `amount` of `None` means the exact amount due.
     Cash {
         amount: Option<String>,
     },
-    /// An implausible answer to the open prompt, which the cashier has confirmed.
-    Answer(String),
 }
 
 /// Returns the code that a command sells.
@@ -133,7 +129,7 @@ impl Job {
             ),
             Job::Press { action, .. } => matches!(
                 action,
-                Action::Total | Action::Card | Action::Submit | Action::VoidLast
+                Action::Total | Action::Card | Action::Commit | Action::VoidLast
             ),
             Job::Cash { .. } => true,
             _ => false,
@@ -148,6 +144,10 @@ pub struct QueuedJob {
     pub input_seq: u64,
     /// The cart and the balance that were on screen when the job was entered.
     pub shown: Option<model::ExpectedSale>,
+    /// The checks that the job's typed value must pass first.
+    pub check: Option<Check>,
+    /// For a typed name, the search result to use if the name is not also a code.
+    pub fallback: Option<ListRow>,
 }
 
 /// The command that the lane is currently processing.
@@ -158,8 +158,8 @@ pub struct InFlightCommand {
     pub input_seq: u64,
     /// When it was sent, in milliseconds since the window opened.
     pub at_ms: u64,
-    /// The sale that was open at that time.
-    pub cart: Option<model::CartId>,
+    /// See [`QueuedJob::fallback`].
+    pub fallback: Option<ListRow>,
 }
 
 /// The state of a lane that is not accepting commands because it is starting or shutting down.
@@ -190,10 +190,19 @@ pub enum MissingInput {
     },
     /// The price per unit, kilogram or pound.
     Price,
-    Weight(Unit),
+    /// The gross weight or the measure of an item with this price per `unit`.
+    Weight {
+        unit: Unit,
+        price: UnitPrice,
+        tare_grams: i64,
+    },
     Serial,
-    /// A gift card number.
-    GiftCard,
+    /// The number of the gift card to load with `amount`.
+    GiftCard {
+        amount: Money,
+    },
+    /// Whether a value that failed this check is meant.
+    Confirmation(Box<Check>),
     Lot,
     /// Whether a code means the item or the customer.
     ItemOrCustomer,
@@ -283,20 +292,12 @@ pub struct Model {
     /// Until when other news leaves a refusal on screen, in milliseconds since the window opened.
     pub notice_held_ms: u64,
     pub payment: crate::payment::PaymentScreen,
-    /// A job awaiting confirmation, and the action that confirms it. The job is queued only if that action is
-    /// the next input.
-    pub confirm: Option<(Action, Job)>,
-    /// The line voided by the last key press. Pressing the same key again restores it.
-    pub just_voided_line: Option<u32>,
-    /// The latest input, unless it was typing.
-    pub last_press: Option<crate::double_tap::Press>,
-    /// The open sale, and the codes that were scanned for it while the lane was down.
-    pub late_scans: Option<(model::CartId, Vec<String>)>,
+    /// The lines that were voided since any other input, oldest first. Undo restores the last one.
+    pub voided_lines: Vec<u32>,
+    pub last_touch: Option<crate::touch::Touch>,
+    /// The questions to the lane about entered text, oldest first.
+    pub lookups: Vec<(RequestId, Lookup)>,
     pub pending_approval: Option<PendingApproval>,
-    /// The search text that was entered while its results were on screen, and the index of the selected one.
-    pub name_match: Option<(String, usize)>,
-    /// The quantity that was typed before the name that is being looked up.
-    pub name_quantity: Option<String>,
     /// The first line of the selected row. If `None`, line actions apply to the newest row.
     pub selected: Option<u32>,
     /// The line that was added or changed last.
@@ -315,10 +316,12 @@ pub struct Model {
     /// The earliest time to request the tiles again, in milliseconds since the window opened.
     pub tiles_refresh_at_ms: u64,
     pub tile_view: crate::tiles::TileView,
+    pub shelf: Option<crate::tiles::Shelf>,
+    /// The photos that were requested for tiles. One is `None` until it arrives.
+    pub photos: BTreeMap<PhotoDigest, Option<PhotoFile>>,
     pub appearance: Appearance,
     pub takeover: crate::registers::TakeoverState,
-    /// When the current panel or page appeared, in milliseconds since the window opened.
-    pub panel_shown_ms: u64,
+
     /// Whether the last input was a touch, in which case the user may have no keyboard.
     pub by_touch: bool,
     pub keyboard: KeyboardLayer,
@@ -501,23 +504,6 @@ impl Model {
         }
     }
 
-    /// Returns whether a touch was meant for the control that is now on screen. A touch just after the screen
-    /// changed was probably aimed at the previous control.
-    pub fn is_intentional_touch(&self, message: &Message) -> bool {
-        let since_ms = match message {
-            Message::Typed(_)
-            | Message::Pick(_)
-            | Message::ReturnItems(_)
-            | Message::ChooseEmployee(_)
-            | Message::Sheet(_)
-            | Message::Sell(_)
-            | Message::Page(_)
-            | Message::Do(Action::Submit | Action::Erase | Action::Back) => self.panel_shown_ms,
-            _ => return true,
-        };
-        since_ms == 0 || self.clock_ms.saturating_sub(since_ms) >= TOUCH_DEBOUNCE_MS
-    }
-
     pub fn is_paying(&self) -> bool {
         let is_due = self
             .cart()
@@ -541,7 +527,10 @@ impl Model {
 
     /// Returns whether earlier input still waits for the lane.
     pub fn is_busy(&self) -> bool {
-        self.in_flight.is_some() || !self.outbox.is_empty() || self.awaited_reply.is_some()
+        self.in_flight.is_some()
+            || !self.outbox.is_empty()
+            || self.awaited_reply.is_some()
+            || !self.lookups.is_empty()
     }
 
     /// Returns the pending approval requests. This lane's requests come first.

@@ -53,7 +53,10 @@ pub fn status_text(view: &LaneView) -> StatusText {
             since,
         } => {
             let since = since.map_or_else(String::new, |at| locale.format_time(at));
-            let detail = t!(view, "state-alone-detail", count = unreplicated);
+            let detail = match unreplicated {
+                0 => plain("state-alone-limits"),
+                count => t!(view, "state-alone-detail", count = count),
+            };
             (
                 Tone::Warning,
                 t!(view, "state-alone", since = since),

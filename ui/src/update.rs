@@ -6,6 +6,7 @@
 
 mod actions;
 pub(crate) mod approvals;
+mod browse;
 mod connection;
 pub(crate) mod day;
 mod enter;
@@ -13,6 +14,7 @@ mod first_run;
 mod items;
 mod lane_updates;
 mod lists;
+mod lookups;
 pub(crate) mod manager;
 mod notices;
 mod pay;
@@ -25,6 +27,7 @@ mod sheet_input;
 mod sheets;
 pub(crate) mod sign_in;
 mod tender_form;
+mod values;
 
 pub(crate) use sheets::open_sheet;
 pub(crate) mod takeover;
@@ -38,79 +41,93 @@ use crate::panel::{ListPanel, Panel};
 use crate::payment::PaymentPanel;
 use crate::state::{
     InFlightCommand, Job, KeyboardLayer, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob,
-    RETRY_DELAY_MS, sells_item, without_approval,
+    sells_item, without_approval,
 };
+use crate::target::InputTarget;
+use crate::touch::TouchVerdict;
 
 /// The number of rows that Page Up and Page Down move by.
 const PAGE_ROWS: isize = 6;
 
 /// Applies one message. This is the only function that changes the model.
 pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
-    let before = (model.screen_state(), model.panels.len());
     let notice = notices::NoticeContext::of(model);
-    let is_input = !matches!(message, Message::Lane(_) | Message::Clock(_));
-    if is_input && model.demo_step.is_some() {
-        // The progress screen has no controls, and no sale to ask about before it closes.
-        return match message {
-            Message::CloseRequested => vec![Effect::Close],
-            _ => Vec::new(),
-        };
+    let is_input = !matches!(
+        message,
+        Message::Lane(_) | Message::Clock(_) | Message::NeedsPhoto(_)
+    );
+    if is_input {
+        handle_input(model, message);
+    } else {
+        handle_message(model, message);
+    }
+    notice.clear_if_stale(model, is_input);
+
+    run_queued_jobs(model);
+    load_missing_data(model);
+
+    debug_assert!(model.insert_at.is_none(), "no job is running");
+    debug_assert!(
+        model.outbox.len() <= 2 * OUTBOX_JOBS_MAX,
+        "the outbox is bounded"
+    );
+    std::mem::take(&mut model.effects)
+}
+
+/// Requests what the screen lacks. These queries only read, so their order does not matter.
+fn load_missing_data(model: &mut Model) {
+    browse::load(model);
+    sign_in::load_employees(model);
+    takeover::refresh(model);
+}
+
+fn handle_input(model: &mut Model, message: Message) {
+    // The demo's progress screen has no controls, and no sale to ask about before it closes.
+    if model.demo_step.is_some() {
+        if matches!(message, Message::CloseRequested) {
+            model.effects.push(Effect::Close);
+        }
+        return;
     }
 
-    if is_input && !model.accept_press(&message) {
-        return Vec::new();
-    }
+    let message = match message {
+        Message::Touched(place, message) => match model.judge_touch(place, &message) {
+            TouchVerdict::Press => *message,
+            TouchVerdict::Ignore => return,
+            TouchVerdict::Question => return model.warn("notice-touch-again"),
+        },
+        message => {
+            model.last_touch = None;
+            message
+        }
+    };
 
     // These keys would take a scan that has no suffix for their amount or quantity.
     let takes_number = matches!(
         message,
         Message::Sell(_)
             | Message::Cash(_)
-            | Message::Do(Action::Total | Action::Card | Action::OtherTenders)
+            | Message::Do(Action::Total | Action::ExactCash | Action::Card | Action::OtherTenders)
     );
     if takes_number && model.has_scan_in_entry() && model.scan_ends_at_ms().is_some() {
         handle_message(model, Message::ScanEnded);
     }
 
+    let keeps_undo = matches!(
+        message,
+        Message::Do(Action::VoidLine | Action::Undo)
+            | Message::NewestLineAction(Action::VoidLine)
+            | Message::PhysicalKey(_)
+    );
+    if !keeps_undo {
+        model.voided_lines.clear();
+    }
+
     handle_message(model, message);
-    // Rate-limit tile requests, because a large import changes the items many times per second.
-    if model.clock_ms >= model.tiles_refresh_at_ms
-        && !model.disconnected
-        && let Some(book) = model.tiles_version_to_load()
-    {
-        model.tiles_version = Some(book);
-        model.tiles_refresh_at_ms = model.clock_ms + RETRY_DELAY_MS;
-        model.send_query(Query::Tiles);
-    }
-    sheets::settle(model);
-    notice.clear_if_stale(model, is_input);
-    if is_input {
-        sign_in::report_activity(model);
-    }
-    run_queued_jobs(model);
-    approvals::sync_pending(model);
-    manager::end_unused_access(model);
-    run_queued_jobs(model);
-    sheet_input::take_over_entry(model);
-    sign_in::load_employees(model);
-    takeover::refresh(model);
-    if before != (model.screen_state(), model.panels.len()) {
-        model.panel_shown_ms = model.clock_ms;
-    }
-    std::mem::take(&mut model.effects)
+    sign_in::report_activity(model);
 }
 
 fn handle_message(model: &mut Model, message: Message) {
-    if matches!(
-        message,
-        Message::SelectLine(_)
-            | Message::Sell(_)
-            | Message::Cash(_)
-            | Message::Pick(_)
-            | Message::NewestLineAction(_)
-    ) {
-        model.just_voided_line = None;
-    }
     let is_on_sheet = model.screen_state() == ScreenState::Sheet;
     match message {
         Message::PhysicalKey(key) => model.scanner.key = Some(key),
@@ -122,8 +139,8 @@ fn handle_message(model: &mut Model, message: Message) {
         Message::Do(action) if is_on_sheet => sheet_input::handle_action(model, action),
         Message::Sheet(input) if is_on_sheet => sheet_input::handle_touch(model, input),
         Message::Do(Action::NextControl) => handle_action(model, Action::Submit),
-        Message::Do(Action::Left) => returns::move_reason(model, -1),
-        Message::Do(Action::Right) => returns::move_reason(model, 1),
+        Message::Do(Action::Left) => move_sideways(model, -1),
+        Message::Do(Action::Right) => move_sideways(model, 1),
         Message::Sheet(_) | Message::Do(Action::PreviousControl) => {}
         Message::Typed(text) => handle_text(model, &text),
         Message::Do(action) => handle_action(model, action),
@@ -139,7 +156,9 @@ fn handle_message(model: &mut Model, message: Message) {
         Message::Page(page) => model.tile_view = page,
         Message::AddItem(code) => items::add_item(model, &code),
         Message::CustomAmount(code) => items::open_custom_amount(model, code),
-        Message::Cash(amount) => pay::handle_cash_button(model, amount),
+        Message::Cash(amount) => pay::handle_cash_button(model, Some(amount)),
+        Message::NeedsPhoto(digest) => browse::load_photo(model, digest),
+        Message::Touched(_, message) => handle_message(model, *message),
         Message::Void(part) => pay::void_target(model, part),
         Message::Shift => {
             model.keyboard = match model.keyboard {
@@ -164,65 +183,86 @@ fn handle_message(model: &mut Model, message: Message) {
             model.inform("customer-display-failed");
         }
         Message::Lane(update) => handle_lane_update(model, update),
-        Message::Clock(ms) => model.clock_ms = ms,
+        Message::Clock(ms) => {
+            model.clock_ms = ms;
+            sheets::fire_timers(model);
+        }
     }
 }
 
-/// Runs queued jobs for as long as the lane is idle and no prompt is open.
+/// Runs queued jobs until the next one has to wait. Whatever only lasts while there is work ends here too.
 fn run_queued_jobs(model: &mut Model) {
-    while model.in_flight.is_none() && model.view.is_some() && !model.disconnected {
-        if sign_in::waits_for_unlock(model) || (model.prompt.is_some() && !model.is_locked()) {
+    loop {
+        while can_run_next_job(model) {
+            run_next_job(model);
+        }
+
+        approvals::sync_pending(model);
+        sheets::stop_waiting_if_idle(model);
+        manager::end_unused_access(model);
+        if !can_run_next_job(model) {
             return;
         }
-        let down = model.lane_down.as_ref();
-        if down.is_some_and(|down| model.clock_ms < down.retry_at_ms) || waits_for_card(model) {
-            return;
-        }
-        let Some(QueuedJob {
-            job,
-            input_seq,
-            shown,
-        }) = model.outbox.pop_front()
-        else {
-            return;
-        };
-        model.insert_at = Some(0);
-        model.payment.is_balance_unseen = shown != model.shown_sale();
-        match job {
-            // A receipt has opened since this scan was queued.
-            Job::Send(Command::Item(ItemCommand::Scan {
-                code,
-                quantity: None,
-                ..
-            })) if matches!(model.panels.last(), Some(Panel::Receipt(_))) => {
-                run_queued_press(model, Action::Submit, &code)
-            }
-            Job::Send(command) => submit(model, command, input_seq),
-            Job::Query(query) => {
-                model.send_query(query);
-            }
-            Job::Restore { line } => actions::restore_line(model, line),
-            Job::Cash { .. } if pay::has_unapplied_input(model) => {}
-            Job::Cash { amount } => pay::request(model, None, amount),
-            Job::Answer(text) => enter::retry_with_input(model, Some(text)),
-            Job::Press { action, typed } => run_queued_press(model, action, &typed),
-        }
-        model.insert_at = None;
-        model.payment.is_balance_unseen = false;
     }
 }
 
-/// Returns whether the next job is a scan that must wait for a card payment to finish. The sale must not
-/// change during the payment. All jobs also wait while a scan is being looked up as a gift card.
-fn waits_for_card(model: &Model) -> bool {
-    let next = model.jobs().next();
-    let is_scan = matches!(next, Some(Job::Send(command)) if sells_item(command));
-    let is_on_terminal = model.pending_card_request().is_some()
-        || matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }));
-    // A receipt that is being looked up may turn the sale into an exchange.
-    let is_early =
-        model.awaited_reply.is_some() && (is_scan || next.is_some_and(Job::may_move_money));
-    is_early || (is_scan && is_on_terminal) || model.payment.gift_card_lookup.is_some()
+fn can_run_next_job(model: &mut Model) -> bool {
+    let Some(next) = model.jobs().next() else {
+        return false;
+    };
+
+    let is_retry_due = (model.lane_down.iter()).all(|down| model.clock_ms >= down.retry_at_ms);
+    let is_lane_ready =
+        model.view.is_some() && !model.disconnected && model.in_flight.is_none() && is_retry_due;
+    let is_asking =
+        sign_in::waits_for_unlock(model) || (model.prompt.is_some() && !model.is_locked());
+    is_lane_ready && !is_asking && !must_wait(model, next) && values::passes_check(model)
+}
+
+fn run_next_job(model: &mut Model) {
+    let Some(QueuedJob {
+        job,
+        input_seq,
+        shown,
+        fallback,
+        ..
+    }) = model.outbox.pop_front()
+    else {
+        return;
+    };
+
+    model.insert_at = Some(0);
+    model.payment.is_balance_unseen = shown != model.shown_sale();
+    match job {
+        // A return has begun since this scan was queued.
+        Job::Send(Command::Item(ItemCommand::Scan {
+            code,
+            quantity: None,
+            ..
+        })) if model.input_target() == InputTarget::ReturnedItem => returns::scan(model, code),
+        Job::Send(command) => submit(model, command, input_seq, fallback),
+        Job::Query(query) => drop(model.send_query(query)),
+        Job::Restore { line } => actions::restore_line(model, line),
+        Job::Cash { .. } if pay::has_unapplied_input(model) => {}
+        Job::Cash { amount } => pay::request(model, None, amount, ""),
+        Job::Press { action, typed } => run_queued_press(model, action, &typed),
+    }
+    model.insert_at = None;
+    model.payment.is_balance_unseen = false;
+}
+
+/// Returns whether a job has to wait for something other than the lane. The sale must not change during a card
+/// payment. A key must not overtake a lookup, which may yet add the item or open the receipt that it is meant for.
+fn must_wait(model: &Model, job: &Job) -> bool {
+    match job {
+        Job::Send(command) if sells_item(command) => {
+            model.pending_card_request().is_some()
+                || matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }))
+        }
+        Job::Send(command) if command.may_wait() || ends_card_payment(command) => false,
+        Job::Send(Command::Session(_)) => false,
+        _ => !model.lookups.is_empty() || model.awaited_reply.is_some(),
+    }
 }
 
 /// Returns whether a command ends a card payment. Such commands skip ahead of the queued scans.
@@ -240,7 +280,7 @@ fn is_typed_ahead(model: &Model) -> bool {
         return false;
     };
     let expects_input = matches!(action, Action::Price | Action::Submit)
-        || (matches!(action, Action::Quantity | Action::Total) && typed.is_empty());
+        || (*action == Action::Quantity && typed.is_empty());
     expects_input
         && model.prompt.is_none()
         && model.panels.is_empty()
@@ -252,7 +292,8 @@ fn is_typed_ahead(model: &Model) -> bool {
 /// would apply to the previous line.
 fn discard_line_actions(model: &mut Model) {
     while let Some(Job::Press {
-        action: Action::Quantity | Action::VoidLine | Action::Price | Action::Submit,
+        action:
+            Action::Quantity | Action::VoidLine | Action::Price | Action::Submit | Action::Commit,
         ..
     }) = model.outbox.front().map(|queued| &queued.job)
     {
@@ -262,8 +303,8 @@ fn discard_line_actions(model: &mut Model) {
 
 /// Applies a lane update without cutting a line of input in two. Its second half could pass for an amount.
 fn handle_lane_update(model: &mut Model, update: api::Update) {
-    // A search whose Enter waits for the results is complete, and part of a PIN must not reach another screen.
-    let is_entered = model.list().is_some_and(ListPanel::is_entered);
+    // Text whose Enter waits for the lane is complete, and part of a PIN must not reach another screen.
+    let is_entered = model.entry.is_entered() || model.list().is_some_and(ListPanel::is_entered);
     let keeps_entry = !is_entered && !model.is_asking_for_pin();
     let entry = model.entry.clone();
     let scan_on_sheet = sheet_input::scan_in_progress(model);
@@ -278,6 +319,7 @@ fn handle_lane_update(model: &mut Model, update: api::Update) {
             _ => entry,
         };
     }
+    sheet_input::take_over_entry(model);
 }
 
 /// Runs a key press that was queued while the lane was busy, preserving any text typed in the meantime.
@@ -289,16 +331,33 @@ fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
             sheet_input::take_over_entry(model);
             sheet_input::handle_action(model, action);
         }
-        Action::VoidLine => actions::void_or_restore_line(model, None),
+
         Action::Submit => enter::submit(model),
         _ => actions::perform_action(model, action),
     }
     if model.entry.text() == typed || !typed_since.is_empty() {
         model.entry = typed_since;
     }
+    sheet_input::take_over_entry(model);
 }
 
-fn submit(model: &mut Model, command: Command, input_seq: u64) {
+/// Ties a scan to the open sale, unless it already names one. The lane refuses it if another register has taken that
+/// sale over, so that it cannot end up in the next customer's.
+fn name_cart(job: &mut Job, open: Option<model::CartId>) {
+    if let Job::Send(Command::Item(
+        ItemCommand::Scan { cart, .. } | ItemCommand::Sell { cart, .. },
+    )) = job
+    {
+        *cart = cart.or(open);
+    }
+}
+
+fn submit(
+    model: &mut Model,
+    command: Command,
+    input_seq: u64,
+    fallback: Option<crate::panel::ListRow>,
+) {
     let ticket = model.allocate_ticket();
     approvals::withdraw_before(model, &command);
     pay::before_submit(model, &command);
@@ -311,7 +370,7 @@ fn submit(model: &mut Model, command: Command, input_seq: u64) {
         command,
         input_seq,
         at_ms: model.clock_ms,
-        cart: model.cart().map(|cart| cart.id),
+        fallback,
     });
 }
 
@@ -324,13 +383,13 @@ pub(crate) fn capitalize(text: &str) -> String {
 }
 
 fn handle_text(model: &mut Model, text: &str) {
-    if model.screen_state() == ScreenState::Starting {
+    if model.input_target() == InputTarget::Nothing {
         return enter::type_text(model, text);
     }
-    model.confirm = None;
-    model.just_voided_line = None;
+
     model.keyboard = KeyboardLayer::Lowercase;
     lists::drop_entered_search(model);
+    values::release_entered(model);
     enter::type_text(model, text);
     lists::refresh_search(model);
 }
@@ -348,17 +407,7 @@ fn handle_action(model: &mut Model, action: Action) {
     if model.is_asking_for_pin() && sign_in::handle_action(model, action) {
         return;
     }
-    let confirmed = model
-        .confirm
-        .take()
-        .filter(|(of, _)| *of == action && model.entry.is_empty());
-    let voided_line = model.just_voided_line.take();
-    match confirmed {
-        // The queue does not move while the prompt is open.
-        Some((_, Job::Answer(text))) => return enter::retry_with_input(model, Some(text)),
-        Some((_, job)) => return model.queue(job),
-        None => {}
-    }
+
     let reason_id = match model.screen_state() {
         _ if command_info(action).is_everywhere => None,
         ScreenState::Starting => return,
@@ -370,14 +419,23 @@ fn handle_action(model: &mut Model, action: Action) {
     if let Some(id) = reason_id {
         return model.notify(NoticeKind::Refused, model.localize(id), "");
     }
-    let is_undo = action == Action::VoidLine && voided_line.is_some();
-    let waits =
-        actions::must_be_queued(action) || (action == Action::Submit && is_typed_ahead(model));
-    if model.is_busy() && waits && !is_undo {
+    // A name that still waits for its search results comes before this key.
+    if action != Action::Back {
+        lists::submit_entered_name(model);
+    }
+
+    let waits = match action {
+        Action::Submit => is_typed_ahead(model),
+        Action::Commit => model.prompt.is_none() && model.panels.is_empty(),
+        Action::Returns => model.awaited_reply.is_some() || model.in_flight.is_some(),
+        _ => actions::must_be_queued(action),
+    };
+    if model.is_busy() && waits {
         let typed = model.entry.take();
         model.close_item_search();
         return model.queue(Job::Press { action, typed });
     }
+
     match action {
         Action::Submit => enter::submit(model),
         Action::Back => go_back(model),
@@ -395,7 +453,7 @@ fn handle_action(model: &mut Model, action: Action) {
         Action::PageDown => move_selection(model, PAGE_ROWS),
         Action::First => move_selection(model, isize::MIN),
         Action::Last => move_selection(model, isize::MAX),
-        Action::VoidLine => actions::void_or_restore_line(model, voided_line),
+
         _ => actions::perform_action(model, action),
     }
 }
@@ -404,6 +462,7 @@ fn handle_action(model: &mut Model, action: Action) {
 fn go_back(model: &mut Model) {
     let screen = model.screen_state();
     if !model.entry.is_empty() {
+        values::release_entered(model);
         model.entry.clear();
         return lists::refresh_search(model);
     }
@@ -437,6 +496,14 @@ fn back_in_sale(model: &mut Model) {
 
 /// Cancels the open prompt and skips its item.
 fn skip_item(model: &mut Model) {
+    if model
+        .prompt
+        .iter()
+        .any(|prompt| matches!(prompt.missing, crate::state::MissingInput::Confirmation(_)))
+    {
+        return values::reject(model, false);
+    }
+
     if let Some(prompt) = model.prompt.take() {
         discard_line_actions(model);
         model.show_info(
@@ -461,8 +528,15 @@ fn move_selection(model: &mut Model, by: isize) {
             list.selected = moved(list.selected, by, list.rows.len());
         }
         Some(Panel::Receipt(of)) => of.selected = moved(of.selected, by, of.rows.len()),
-        Some(Panel::Payment(_)) => model.payment.refused_page += 1,
-        Some(Panel::Menu(_) | Panel::Pin(_)) => {}
+        Some(Panel::Variants(panel)) => {
+            let columns = panel.grid.columns.len();
+            let row = panel
+                .selected
+                .map_or(0, |cell| moved(cell / columns, by, panel.grid.rows.len()));
+            panel.selected =
+                (columns > 0).then(|| row * columns + panel.selected.unwrap_or(0) % columns);
+        }
+        Some(Panel::Menu(_) | Panel::Pin(_) | Panel::Payment(_)) => {}
         None => {
             let lines = model.row_numbers();
             let marked = model.current_line().map(|line| line.number);
@@ -472,6 +546,18 @@ fn move_selection(model: &mut Model, by: isize) {
             }
         }
     }
+}
+
+/// Moves to the next or the previous variant, or reason for a return.
+fn move_sideways(model: &mut Model, by: isize) {
+    let Some(Panel::Variants(panel)) = model.panels.last_mut() else {
+        return returns::move_reason(model, by);
+    };
+    let last = panel.grid.cells().count().checked_sub(1);
+    let next = panel
+        .selected
+        .map_or(0, |cell| cell.saturating_add_signed(by));
+    panel.selected = last.map(|last| next.min(last));
 }
 
 /// The steps that all handlers share.
@@ -509,15 +595,9 @@ impl Model {
             let hint = self.localize("notice-busy-hint");
             return self.notify(NoticeKind::Failed, message, hint);
         }
-        if matches!(job, Job::Send(_)) && job.may_move_money() {
-            self.guard_last_press();
-        }
+
         let is_urgent = matches!(&job, Job::Send(command) if ends_card_payment(command));
-        let queued = QueuedJob {
-            job,
-            input_seq: self.input_seq,
-            shown: self.shown_sale(),
-        };
+        let queued = self.to_queued(job, self.input_seq);
         if is_urgent {
             return self.outbox.push_front(queued);
         }
@@ -533,13 +613,19 @@ impl Model {
 
     /// Queues a command ahead of all other jobs.
     fn queue_at_front(&mut self, command: impl Into<Command>, input_seq: u64) {
-        let job = Job::Send(command.into());
-        let shown = self.shown_sale();
-        self.outbox.push_front(QueuedJob {
+        let queued = self.to_queued(Job::Send(command.into()), input_seq);
+        self.outbox.push_front(queued);
+    }
+
+    fn to_queued(&self, mut job: Job, input_seq: u64) -> QueuedJob {
+        name_cart(&mut job, self.cart().map(|cart| cart.id));
+        QueuedJob {
             job,
             input_seq,
-            shown,
-        });
+            shown: self.shown_sale(),
+            check: None,
+            fallback: None,
+        }
     }
 
     fn send(&mut self, command: impl Into<Command>) {

@@ -29,6 +29,7 @@ mod start_of_day;
 mod takeover;
 mod tender;
 mod tiles;
+mod variants;
 
 pub use customer::view as customer_view;
 

@@ -362,7 +362,7 @@ impl CheckoutWindows {
         }
         // Forward keyboard input to the cashier's window. The window manager may have focused the customer
         // display, which would then receive the scanner's input.
-        typed.retain(|event| !keys::decode_event(event).is_empty());
+        typed.retain(|event| !keys::decode_events(std::slice::from_ref(event)).is_empty());
         self.cashier.inject_events(typed);
         Ok(())
     }

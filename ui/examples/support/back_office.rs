@@ -37,5 +37,12 @@ pub fn reply(request: BackOfficeRequest) -> QueryReply {
         }
         BackOfficeRequest::Decline { .. } => BackOfficeReply::Declined,
         BackOfficeRequest::OpenHere => BackOfficeReply::NoBrowser,
+        BackOfficeRequest::Attention => BackOfficeReply::Attention {
+            notices: vec![api::AttentionNotice {
+                title: "Register 1 was $200.00 over".to_owned(),
+                detail: "Ann Miller · Thursday".to_owned(),
+                at_stake: Some(super::usd("200.00")),
+            }],
+        },
     })
 }

@@ -68,6 +68,7 @@ impl FakeLaneState {
             "@request" => self.add_peer_request(),
             "@large-staff" => self.staff().hire_cashiers(),
             "@many-tiles" => self.add_many_tiles(),
+            "@gift-cards" => self.add_special_item("20160", |selling| selling.gift_card = true),
             "@cardigan" => self.add_cardigan(&["L", "M"]),
             "@sizes" => self.add_cardigan(&["XS", "S", "M", "L", "XL"]),
             // An item has a customer's number.
@@ -113,6 +114,10 @@ impl FakeLaneState {
             }
             "@declined" => self.answer_card(&CardResponse::Declined {
                 reason: "declined".to_owned(),
+                by_issuer: true,
+            }),
+            "@terminal-restarted" => self.answer_card(&CardResponse::Declined {
+                reason: "the terminal was restarted".to_owned(),
                 by_issuer: false,
             }),
             "@in-doubt" => self.answer_card(&CardResponse::Unknown {

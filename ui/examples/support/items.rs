@@ -1,8 +1,12 @@
 //! The fake lane's catalog queries and changes.
 
 use admin::{Actor, AdminCommand, AdminRequest, Decision};
-use api::{AdminReply, DepartmentTiles, ItemDetails, Query, QueryReply, SavedRecords, TileCatalog};
-use catalog::{Record, Reference};
+use api::{
+    AdminReply, CategoryPage, DepartmentTiles, ItemDetails, Query, QueryReply, SavedRecords,
+    TileCatalog,
+};
+use catalog::{Category, Record, Reference};
+use itertools::Itertools;
 use model::{Refusal, UnknownBarcode};
 
 use super::{FakeLaneState, NOW, item, usd};
@@ -53,12 +57,18 @@ impl FakeLaneState {
                 let found = api::group_variants(&found, &text, &|item| self.to_match(item));
                 QueryReply::Products(found)
             }
-            Query::Variants { choice } => {
-                let mut items = self.store.items.clone();
-                items.retain(|item| item.product() == Some(&choice.product));
-                let found = choice.next_entries(&items, &|_| Some(2000), &|it| self.to_match(it));
-                QueryReply::Variants(found)
+            Query::Variants { product } => {
+                let items = self.items(self.index().variants_of(&product));
+                QueryReply::Variants(api::VariantGrid::new(&items, &|_| Some(2000), &|it| {
+                    self.to_match(it)
+                }))
             }
+            Query::OtherStock { codes } => QueryReply::OtherStock(vec![Some(5000); codes.len()]),
+            Query::MatchLines { code, lines } => {
+                QueryReply::MatchLines(sale::match_lines(&code, &lines, &self.context()))
+            }
+            Query::Photo { .. } => QueryReply::Photo(Some(photo())),
+            Query::Browse { category, start } => QueryReply::Browse(self.browse(&category, start)),
             Query::CatalogItems { text } => QueryReply::CatalogItems(self.search(&text, true)),
             Query::Item { code } => self.item_details(&code)?,
             Query::UnknownCodes => {
@@ -167,7 +177,25 @@ impl FakeLaneState {
         self.store.edits += 1;
     }
 
+    fn browse(&self, category: &Category, start: usize) -> CategoryPage {
+        let index = self.index();
+        let products = index.products_in(category).sorted().collect_vec();
+        let ids = products
+            .iter()
+            .skip(start)
+            .take(TileCatalog::TILES_MAX)
+            .map(|(_, id)| (*id).clone());
+        CategoryPage {
+            categories: index.subcategories(category),
+            products: api::group_variants(&self.items(&ids.collect_vec()), "", &|item| {
+                self.to_match(item)
+            }),
+            total: products.len(),
+        }
+    }
+
     fn tiles(&self) -> TileCatalog {
+        let index = self.index();
         let tiles_of = |page: &catalog::DepartmentId| {
             let items = self.store.department_items(page);
             let items = self.items(&TileCatalog::default_tiles(items.iter()));
@@ -186,6 +214,8 @@ impl FakeLaneState {
                 tax: Some(item.tax.clone()),
                 age_min: item.age_min,
                 tiles: tiles_of(id),
+                categories: index.subcategories(&Category::new(id, None)),
+                products: index.products_in(&Category::new(id, None)).count(),
             });
         let mut goods = api::StoreGoods::default();
         self.store.items.iter().for_each(|item| goods.add(item));
@@ -196,6 +226,11 @@ impl FakeLaneState {
             default_tax: Some("standard".into()),
         }
     }
+}
+
+/// The photo of every product with variants.
+pub fn photo() -> catalog::PhotoFile {
+    catalog::PhotoFile::new(include_bytes!("cardigan.jpg").to_vec()).expect("a small JPEG file")
 }
 
 /// A shipment of twelve cartons of milk from another store.

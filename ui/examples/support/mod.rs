@@ -140,6 +140,38 @@ fn eva_lind() -> CustomerMatch {
     }
 }
 
+/// Returns whether a command moves money, or sets a price, a weight or a count.
+pub fn commits_value(command: &Command) -> bool {
+    const NAMES: [&str; 14] = [
+        "cash-drop",
+        "close-day",
+        "close-store",
+        "correct-tender",
+        "count-drawer",
+        "custom-amount",
+        "discount",
+        "open-drawer",
+        "override-price",
+        "pay-in",
+        "pay-out",
+        "refund-amount",
+        "set-quantity",
+        "void-receipt",
+    ];
+    debug_assert!(NAMES.iter().all(|name| Command::NAMES.contains(name)));
+
+    match command {
+        Command::Item(model::ItemCommand::Sell {
+            code,
+            quantity,
+            price,
+            serial,
+            ..
+        }) => quantity.is_some() || price.is_some() || (serial.is_some() && code == "20160"),
+        _ => NAMES.contains(&command.name()) || command.name().starts_with("tender"),
+    }
+}
+
 /// Returns an item's barcode: a store-internal GTIN-13 with prefix 20.
 pub fn barcode(item: &str) -> String {
     let digits: u64 = format!("20{:0>10}", item).parse().expect("digits only");
@@ -678,9 +710,13 @@ impl FakeLaneState {
     }
 
     fn find(&self, text: &str, with_archived: bool) -> Vec<Item> {
+        self.items(&self.index().find(text, usize::MAX, with_archived))
+    }
+
+    fn index(&self) -> admin::ItemIndex {
         let mut index = admin::ItemIndex::new(self.store.version(), self.store.settings.language);
         self.store.items.iter().for_each(|item| index.push(item));
-        self.items(&index.find(text, usize::MAX, with_archived))
+        index
     }
 
     fn items(&self, ids: &[ItemId]) -> Vec<Item> {
@@ -701,7 +737,9 @@ impl FakeLaneState {
             price: format_unit_price(item.exact_price(), item.sold_by, catalog::Locale::default()),
             unit_price: item.exact_price(),
             unit: item.sold_by,
-            variants: None,
+            product: None,
+            is_open_price: item.selling.open_price,
+            photo: item.product().map(|_| items::photo().digest()),
             stock_milli: None,
         }
     }
@@ -740,6 +778,8 @@ impl FakeLaneState {
             newest_total: None,
             tenders: api::TenderOptions::new(settings, self.has_terminal),
             foreign_cash: vec![Currency::EUR],
+            offline_cards_left: sale::offline_cards_left(&self.register, settings, 0),
+            has_scale: self.devices.scale.is_some(),
             taxes: [("food", "Food"), ("standard", "Sales tax")]
                 .map(|(id, name)| (id.into(), name.to_owned()))
                 .into(),

@@ -15,7 +15,7 @@ use std::cell::RefMut;
 
 use api::{LanePort, Update};
 use ui::commands::{Action, COMMANDS, action_for_key, command_info};
-use ui::double_tap::DOUBLE_TAP_MS;
+
 use ui::message::{Effect, Message, Sound};
 use ui::payment::{MethodEntry, PaymentPanel};
 use ui::state::Model;
@@ -73,18 +73,10 @@ impl TestCheckout {
     }
 
     pub fn wait(&mut self, ms: u64) {
-        self.dispatch_now(Message::Clock(self.model.clock_ms + ms));
+        self.dispatch(Message::Clock(self.model.clock_ms + ms));
     }
 
-    /// Delivers a message, after the pause that makes a repeated press deliberate.
     pub fn dispatch(&mut self, message: Message) {
-        if self.model.is_double_tap(&message) {
-            self.wait(DOUBLE_TAP_MS);
-        }
-        self.dispatch_now(message);
-    }
-
-    pub fn dispatch_now(&mut self, message: Message) {
         self.apply(message);
         self.poll_lane();
     }

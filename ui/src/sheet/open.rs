@@ -162,6 +162,12 @@ impl Model {
         self.button(id, label_id).primary()
     }
 
+    /// Returns the button that commits a page. `label` states the result, once the page's values make one.
+    pub fn commit_button(&self, id: &str, label: Option<String>) -> SheetButton {
+        let label = label.unwrap_or_else(|| self.localize("prompt-confirm").to_owned());
+        SheetButton::new(id, label).commit()
+    }
+
     pub fn heading(&self, id: &'static str) -> PageBlock {
         PageBlock::Heading(self.localize(id).to_owned())
     }

@@ -122,6 +122,10 @@ pub struct SheetButton {
     pub is_enabled: bool,
     /// Whether only the icon is drawn. The label is still given to screen readers.
     pub is_icon_only: bool,
+    /// Why the values that the button commits look like a mistake. The cashier is then asked first.
+    pub doubt: Option<String>,
+    /// Whether the button is at the left end of the footer, away from the button that led to its page.
+    pub is_apart: bool,
 }
 
 /// A part of a page that can have the focus.
@@ -233,6 +237,10 @@ impl Page {
         let by_id = controls.iter().find(|control| control.id() == name);
         let by_label = || controls.iter().find(|control| control.label() == name);
         by_id.or_else(by_label).copied()
+    }
+
+    pub fn commit_button(&self) -> Option<&SheetButton> {
+        self.footer.iter().find(|button| button.is_commit())
     }
 
     /// Returns the enabled primary button, preferring one in the footer.
@@ -371,6 +379,34 @@ impl SheetButton {
         self
     }
 
+    /// Makes this the button that commits the page. It has a key of its own, and Enter never presses it.
+    pub fn commit(self) -> SheetButton {
+        let emphasis = if self.emphasis == ButtonEmphasis::Danger {
+            self.emphasis
+        } else {
+            ButtonEmphasis::Primary
+        };
+        SheetButton {
+            emphasis,
+            ..self.key(Key::Commit)
+        }
+    }
+
+    pub fn is_commit(&self) -> bool {
+        matches!(self.key, Some(Key::Commit | Key::Ctrl('Y')))
+    }
+
+    pub fn doubt(self, doubt: Option<String>) -> SheetButton {
+        SheetButton { doubt, ..self }
+    }
+
+    pub fn apart(self) -> SheetButton {
+        SheetButton {
+            is_apart: true,
+            ..self
+        }
+    }
+
     /// Sets a keyboard shortcut. The key must be in the command table.
     pub fn key(mut self, key: Key) -> SheetButton {
         self.key = Some(key);
@@ -399,6 +435,17 @@ impl<'a> PageControl<'a> {
         match self {
             PageControl::Field(field) => Some(field),
             _ => None,
+        }
+    }
+
+    /// Returns whether touching the control does something that cannot be undone.
+    pub fn is_final(self) -> bool {
+        match self {
+            PageControl::Button(button) => {
+                button.is_commit() || button.emphasis == ButtonEmphasis::Danger
+            }
+            PageControl::Field(field) => field.submits.is_some() && !field.kind.is_typed(),
+            PageControl::Row(_) => false,
         }
     }
 

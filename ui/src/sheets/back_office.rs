@@ -18,6 +18,7 @@ const LOOK_UP: &str = "look-up";
 const CONFIRM: &str = "confirm";
 const DECLINE: &str = "decline";
 const CANCEL: &str = "cancel";
+const LATER: &str = "later";
 const TURN_ON: &str = "turn-on";
 const TURN_OFF: &str = "turn-off";
 const OPEN_HERE: &str = "open-here";
@@ -81,6 +82,31 @@ fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
         .button(switch)
         .button(open.enabled(is_manager(model) && status.local_url.is_some()))
         .button(model.primary_button(LOOK_UP, "office-continue"))
+}
+
+/// Asks where the file with the store's items is.
+fn import_page(model: &Model, status: &BackOfficeStatus) -> Page {
+    let here = model.tile_button(OPEN_HERE, Icon::Usb, "import-here", "import-here-detail");
+    let elsewhere = model.tile_button(
+        TURN_ON,
+        Icon::Smartphone,
+        "import-elsewhere",
+        "import-elsewhere-detail",
+    );
+
+    model
+        .page("action-import")
+        .block(model.hero(
+            Icon::FileInput,
+            Tone::Info,
+            "import-where",
+            "import-where-detail",
+        ))
+        .block(PageBlock::Tiles(vec![
+            elsewhere,
+            here.enabled(status.local_url.is_some()),
+        ]))
+        .button(model.button(LATER, "import-later"))
 }
 
 fn request_page(model: &Model, request: &BrowserRequest) -> Page {
@@ -166,6 +192,7 @@ impl BackOfficeSheet {
             // With this sheet open, the action asks for a manager's PIN.
             AS_MANAGER => cx.perform(Action::BackOffice),
             CANCEL => self.reset(cx),
+            LATER => cx.close(),
             _ => {}
         }
     }
@@ -195,6 +222,7 @@ impl BackOfficeSheet {
             }
             BackOfficeReply::Declined => self.reset(cx),
             BackOfficeReply::Opened => cx.close(),
+            BackOfficeReply::Attention { .. } => {}
             BackOfficeReply::NoBrowser => {
                 let message = cx.model.localize("office-no-browser");
                 let hint = cx.model.localize("office-no-browser-hint");
@@ -208,9 +236,13 @@ impl Sheet for BackOfficeSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         match (&self.found, &self.status) {
             (Some(request), _) => request_page(model, request),
-            (None, Some(status)) if self.is_for_import => {
-                start_page(model, status).subtitle(model.localize("office-import"))
+            (None, Some(status)) if self.is_for_import && !status.has_phone_access => {
+                import_page(model, status)
             }
+            (None, Some(status)) if self.is_for_import => Page {
+                title: model.localize("action-import").to_owned(),
+                ..start_page(model, status).subtitle(model.localize("office-import"))
+            },
             (None, Some(status)) => start_page(model, status),
             (None, None) => model.page("action-back-office"),
         }

@@ -7,7 +7,7 @@ use super::item_fields::{
     DEPARTMENT, NO_DEPARTMENT, PRICE, TAX, department_options, entered_price, follow_department,
     price_field, tax_field,
 };
-use crate::amounts;
+
 use crate::sheet::{
     FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
 };
@@ -25,8 +25,6 @@ pub struct CustomAmountSheet {
     quantity: Option<String>,
     /// The age limit of the chosen department, as a warning. The lane enforces it.
     age_min: Option<u8>,
-    /// The implausible price that the cashier was asked about.
-    doubted: Option<Money>,
 }
 
 impl CustomAmountSheet {
@@ -61,13 +59,7 @@ impl CustomAmountSheet {
             return cx.reject(QUANTITY, "custom-amount-quantity-invalid");
         }
 
-        if amounts::is_plausible(price, None) || self.doubted.replace(price) == Some(price) {
-            return self.sell(price, cx);
-        }
-        let price = cx.model.locale().format_money(price);
-        let question = t!(cx.model, "confirm-price", price = price);
-        cx.set_error(PRICE, question);
-        cx.model.guard_last_press();
+        self.sell(price, cx);
     }
 
     /// Queues the sale like a scan, so that an age check or an approval appears in its usual place.
@@ -88,7 +80,16 @@ impl CustomAmountSheet {
 }
 
 impl Sheet for CustomAmountSheet {
-    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
+        let price = values.money(PRICE, model.store_currency(), model.locale());
+        let count = values
+            .count(QUANTITY)
+            .filter(|count| (1..100).contains(count));
+        let label = price
+            .zip(count)
+            .map(|(price, count)| t!(model, "commit-price", amount = price.times(count.into())));
+        let doubt = price.and_then(|price| model.price_doubt(price));
+
         let quantity = SheetField::count(QUANTITY, model.localize("action-quantity"));
         let departments = department_options(model);
         let department = (departments.len() > 1)
@@ -99,13 +100,16 @@ impl Sheet for CustomAmountSheet {
         let code = self.code.iter().filter(|code| !code.is_empty());
         model
             .page("action-custom-amount")
+            .beside_sale()
             .field_row([price_field(model, SELL), quantity.submits(SELL)])
-            .field_row(department.into_iter().chain([tax_field(model)]))
+            .side(PageBlock::Fields(
+                department.into_iter().chain([tax_field(model)]).collect(),
+            ))
             .blocks(age.map(|text| PageBlock::note(text, Tone::Warning)))
             .blocks(code.map(|code| {
                 PageBlock::note(t!(model, "custom-amount-code", code = code), Tone::Muted)
             }))
-            .button(model.primary_button(SELL, "custom-amount-sell"))
+            .button(model.commit_button(SELL, label).doubt(doubt))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
@@ -122,7 +126,5 @@ impl Sheet for CustomAmountSheet {
             SheetEvent::Pressed(SELL) => self.check_price(cx),
             _ => {}
         }
-        // A price is quicker to type again than to confirm discarding.
-        cx.set_unsaved(false);
     }
 }

@@ -124,15 +124,13 @@ fn entries(model: &Model) -> Vec<CountEntry> {
     entries
 }
 
-/// Returns the running total of the cash in the store's currency, with its label.
-fn cash_total(model: &Model, values: &FieldValues) -> String {
+/// Returns the running total of the cash in the store's currency.
+fn cash_total(model: &Model, values: &FieldValues) -> Money {
     let entries = entries(model);
     let cash = entries.iter().filter(|entry| entry.kind.is_none());
     let cash = cash.filter_map(|entry| entry.counted(values));
     let cash = cash.map(|(value, pieces)| value.times(pieces.into()));
-    let total = cash.fold(Money::zero(model.store_currency()), Money::saturating_add);
-    let amount = model.locale().format_money(total);
-    t!(model, "drawer-count-total", amount = amount)
+    cash.fold(Money::zero(model.store_currency()), Money::saturating_add)
 }
 
 /// Whether nobody has confirmed the starting cash of the drawer that is being counted.
@@ -158,7 +156,11 @@ pub(super) struct DrawerCounter {
 impl DrawerCounter {
     /// Adds the current stage's contents to `page`.
     pub fn fill(&self, page: Page, model: &Model, values: &FieldValues) -> Page {
-        let page = page.summary(cash_total(model, values));
+        let page = page.summary(t!(
+            model,
+            "drawer-count-total",
+            amount = cash_total(model, values)
+        ));
         if self.is_reviewing {
             return review_page(page, model, values);
         }
@@ -196,6 +198,14 @@ impl DrawerCounter {
                 }
             }
             SheetEvent::Pressed(EDIT) => self.is_reviewing = false,
+            SheetEvent::Pressed(COMMIT)
+                if cx
+                    .values()
+                    .money(STAYS, cx.model.store_currency(), cx.model.locale())
+                    > Some(cash_total(cx.model, cx.values())) =>
+            {
+                cx.reject(STAYS, "drawer-count-stays-too-much")
+            }
             SheetEvent::Pressed(COMMIT) if is_unconfirmed(cx.model) => {
                 let typed = || cx.values().amount(FLOAT, cx.model);
                 let float = cx
@@ -256,7 +266,13 @@ fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
         .block(table.rows(rows).when_empty("drawer-count-empty"))
         .back(EDIT)
         .button(model.button(EDIT, "drawer-count-edit").icon(Icon::Pencil))
-        .button(model.button(COMMIT, "drawer-count-confirm").danger())
+        .button(
+            model
+                .button(COMMIT, "drawer-count-confirm")
+                .danger()
+                .commit()
+                .apart(),
+        )
 }
 
 /// Counts and closes the drawer without ending the day, as at the end of a shift.

@@ -8,8 +8,11 @@ use api::{EndOfDayStatus, PrintableReport, Query, QueryReply, StoreSales, Suspen
 use lucide_icons::Icon;
 use model::{Command, DocumentKind, DrawerCommand, LaneDayStatus, SessionCommand};
 
+use money::Money;
+
 use super::drawer_count::{DrawerCounter, RECOUNT, recount_button};
 use super::report_tables::ReportTables;
+use crate::commands::Key;
 use crate::message::Effect;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
@@ -139,13 +142,26 @@ fn replication_note(model: &Model, receipts: u64) -> Option<PageBlock> {
     (receipts > 0).then(|| PageBlock::note(text, Tone::Warning))
 }
 
+fn offline_cards_note(model: &Model) -> Option<PageBlock> {
+    let view = model.view.as_ref()?;
+    let amount = Money::from_minor(view.status.offline_cards_minor, view.currency);
+    let text = t!(model, "end-of-day-offline-cards", amount = amount);
+    (!amount.is_zero()).then(|| PageBlock::note(text, Tone::Warning))
+}
+
 fn result_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     let counts = status.counts.iter();
     let synced = || model.note("end-of-day-synced", Tone::Good);
     page.blocks(counts.flat_map(|counts| ReportTables::new(model).drawer_counts(counts)))
         .block(replication_note(model, status.unreplicated_receipts).unwrap_or_else(synced))
+        .blocks(offline_cards_note(model))
         .button(recount_button(model))
-        .button(model.primary_button(CLOSE_DAY, "end-of-day-close-register"))
+        // The key that has just confirmed the count must not close the register too.
+        .button(
+            model
+                .primary_button(CLOSE_DAY, "end-of-day-close-register")
+                .key(Key::Ctrl('Y')),
+        )
 }
 
 fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
@@ -183,10 +199,20 @@ fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreS
     } else if is_last(sales) {
         page.block(model.note("end-of-day-last-register", Tone::Info))
             .button(model.button(DONE, "end-of-day-later"))
-            .button(model.primary_button(CLOSE_STORE, "end-of-day-close-store"))
+            .button(
+                model
+                    .button(CLOSE_STORE, "end-of-day-close-store")
+                    .commit()
+                    .apart(),
+            )
     } else {
         page.block(model.note("end-of-day-others-open", Tone::Info))
-            .button(model.button(CLOSE_STORE, "end-of-day-close-store-anyway"))
+            .button(
+                model
+                    .button(CLOSE_STORE, "end-of-day-close-store-anyway")
+                    .key(Key::Commit)
+                    .apart(),
+            )
             .button(done.primary())
     };
 

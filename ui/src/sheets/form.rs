@@ -17,6 +17,17 @@ pub const SUBMIT: &str = "submit";
 /// The id of a [`reason_field`].
 pub const REASON: &str = "reason";
 
+/// Returns a label that states the amount in a field, once there is one.
+pub fn amount_label(
+    title: &'static str,
+    field: &'static str,
+) -> impl Fn(&Model, &FieldValues) -> Option<String> {
+    move |model, values| {
+        let amount = values.money(field, model.currency()?, model.locale())?;
+        Some(format!("{title} {}", model.format_total(amount)))
+    }
+}
+
 /// Returns a required choice between reasons, which are given as message ids.
 pub fn reason_field(model: &Model, reasons: &[&'static str]) -> SheetField {
     let options = reasons.iter().map(|id| (*id, model.localize(id)));
@@ -41,11 +52,15 @@ pub enum Submission {
 
 type BuildSubmission = Rc<dyn Fn(&mut Model, &FieldValues) -> Submission>;
 
+type BuildButton = Rc<dyn Fn(&Model, &FieldValues) -> SheetButton>;
+
 /// A form that closes once the lane has accepted it, and keeps its input if the lane refuses.
 #[derive(Clone)]
 pub struct FormSheet {
     page: Page,
     submit: Option<SheetButton>,
+    /// Makes the submit button from the values, if the form commits money.
+    commit: Option<BuildButton>,
     initial: Vec<(&'static str, String)>,
     build: BuildSubmission,
     done_message: Option<String>,
@@ -76,6 +91,7 @@ impl FormSheet {
             }),
             page: Page::new(title),
             submit: Some(SheetButton::new(SUBMIT, title).primary()),
+            commit: None,
             initial: Vec::new(),
             done_message: None,
             returns_to_sale: false,
@@ -115,9 +131,31 @@ impl FormSheet {
         self
     }
 
+    /// Appends a block below the keypad.
+    pub fn side(mut self, block: impl Into<PageBlock>) -> FormSheet {
+        self.page.side.push(block.into());
+        self
+    }
+
     /// Sets a field's initial value.
     pub fn value(mut self, id: &'static str, value: impl Into<String>) -> FormSheet {
         self.initial.push((id, value.into()));
+        self
+    }
+
+    /// Makes the form commit money. `label` states the result, or is `None` while the values make none.
+    pub fn commits(
+        self,
+        label: impl Fn(&Model, &FieldValues) -> Option<String> + 'static,
+    ) -> FormSheet {
+        self.commits_with(move |model, values| model.commit_button(SUBMIT, label(model, values)))
+    }
+
+    pub fn commits_with(
+        mut self,
+        button: impl Fn(&Model, &FieldValues) -> SheetButton + 'static,
+    ) -> FormSheet {
+        self.commit = Some(Rc::new(button));
         self
     }
 
@@ -141,8 +179,9 @@ impl FormSheet {
 }
 
 impl Sheet for FormSheet {
-    fn page(&self, _: &Model, _: &FieldValues) -> Page {
-        let footer = Vec::from_iter(self.submit.clone());
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
+        let commit = self.commit.as_ref().map(|build| build(model, values));
+        let footer = Vec::from_iter(commit.or(self.submit.clone()));
         Page {
             footer,
             ..self.page.clone()

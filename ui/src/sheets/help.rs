@@ -35,7 +35,7 @@ fn table(model: &Model, commands: &[&CommandInfo]) -> Vec<PageBlock> {
             help,
         ))
     });
-    let table = PageTable::new(model).left("", 1.0).left("", 4.2);
+    let table = PageTable::new(model).left("", 1.0).left("", 2.0);
     vec![table.rows(rows).into()]
 }
 
@@ -46,12 +46,28 @@ impl Sheet for HelpSheet {
             .filter(|row| row.key.is_some() && !STANDARD_KEYS.contains(&row.action))
             .filter(|row| model.view.is_none() || model.is_offered(row.action))
             .collect();
-        let halves = listed.chunks(listed.len().div_ceil(2));
+
+        // The keys of a sale fit on the smallest screen without scrolling.
+        let (mut first, others): (Vec<&CommandInfo>, Vec<_>) =
+            listed.into_iter().partition(|row| {
+                matches!(
+                    row.key,
+                    Some(Key::F(_) | Key::ShiftF12 | Key::Enter | Key::Commit)
+                )
+            });
+        first.sort_by_key(|row| match row.key {
+            Some(Key::F(number)) => number,
+            Some(Key::ShiftF12) => 13,
+            _ => 0,
+        });
+        let columns = |rows: &[&CommandInfo]| {
+            let thirds = rows.chunks(rows.len().div_ceil(3).max(1));
+            PageBlock::Columns(thirds.map(|part| table(model, part)).collect())
+        };
+
         model
             .page("action-help")
-            .block(PageBlock::Columns(
-                halves.map(|half| table(model, half)).collect(),
-            ))
+            .blocks([columns(&first), columns(&others)])
             .button(model.primary_button("close", "help-close").key(Key::F(1)))
             .scans()
     }

@@ -6,7 +6,7 @@ use api::{
 use lucide_icons::Icon;
 use model::{Command, Receipt, ReceiptCode, ReturnCommand};
 
-use super::form::{FormSheet, Submission, reason_field};
+use super::form::{FormSheet, SUBMIT, Submission, reason_field};
 use crate::commands::Key;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
@@ -110,8 +110,7 @@ impl ReceiptsSheet {
         let selected = self.selected.as_deref();
         let button = |id, label| model.button(id, label).enabled(selected.is_some());
         let is_live = selected.is_some_and(|found| found.receipt.detail.voided_by.is_none());
-        let mut lines = selected.iter().flat_map(|found| &found.returns);
-        let is_returnable = lines.any(|line| line.returnable_milli > 0);
+
         vec![
             button("void", "action-void-receipt")
                 .icon(Icon::Ban)
@@ -121,10 +120,10 @@ impl ReceiptsSheet {
             button("print", "receipts-print")
                 .icon(Icon::Printer)
                 .key(Key::Ctrl('P')),
-            button("return", "action-return-items")
+            button("return", "receipts-open")
                 .key(Key::F(8))
                 .primary()
-                .enabled(is_live && is_returnable),
+                .enabled(is_live),
         ]
     }
 
@@ -179,6 +178,7 @@ pub(crate) fn void_form(model: &Model, found: &Receipt, receipt: String) -> Form
         amount = total
     );
 
+    let label = t!(model, "commit-void-receipt", amount = total);
     let build = move |model: &Model, values: &FieldValues| {
         Submission::Command(Command::Return(ReturnCommand::VoidReceipt {
             receipt: receipt.clone(),
@@ -187,7 +187,8 @@ pub(crate) fn void_form(model: &Model, found: &Receipt, receipt: String) -> Form
     };
     FormSheet::new(model, "action-void-receipt", "action-void-receipt", build)
         .block(PageBlock::note(warning, Tone::Warning))
-        .last(reason_field(model, VOID_REASONS))
+        .block(reason_field(model, VOID_REASONS))
+        .commits_with(move |_, _| SheetButton::new(SUBMIT, &label).danger().commit().apart())
         .returning_to_sale()
 }
 

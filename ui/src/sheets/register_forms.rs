@@ -3,7 +3,7 @@
 
 use model::{Command, DrawerCommand, ReturnCommand, SessionCommand};
 
-use super::form::{FormSheet, REASON, SUBMIT, Submission, reason, reason_field};
+use super::form::{FormSheet, REASON, SUBMIT, Submission, amount_label, reason, reason_field};
 use super::item_search::{self, ItemSearchSheet};
 use crate::sheet::{
     FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
@@ -48,12 +48,8 @@ fn cash_form(
     FormSheet::new(model, title_id, title_id, build)
         .block(amount)
         .block(reason_field(model, MONEY_REASONS))
-        .block(
-            model
-                .text_field("note", "exceptions-note")
-                .without_scans()
-                .submits(SUBMIT),
-        )
+        .block(model.text_field("note", "exceptions-note").without_scans())
+        .commits(amount_label(model.localize(title_id), "amount"))
 }
 
 /// Parses a time such as `14:30`, `14.30`, `1430` or `2:30 PM`, and returns it as `14:30`.
@@ -143,6 +139,44 @@ pub(crate) fn continue_form(model: &Model) -> FormSheet {
         .done_message(done.join(" "))
 }
 
+/// Lets a manager accept more card payments while the bank is unreachable.
+pub(crate) fn offline_cards_form(model: &Model) -> FormSheet {
+    let more = |model: &Model, values: &FieldValues| {
+        values.money("amount", model.currency()?, model.locale())
+    };
+    let build = move |model: &Model, values: &FieldValues| {
+        let Some(minor) = more(model, values).and_then(|more| u32::try_from(more.minor()).ok())
+        else {
+            return Submission::Invalid("amount", "sheet-number-invalid");
+        };
+        let mut request =
+            admin::AdminRequest::new(admin::AdminCommand::RaiseOfflineCardLimit(minor));
+        // The page has already asked, and its key states the amount.
+        request.is_confirmed = true;
+        Submission::Query(api::Query::Admin {
+            request: Box::new(request),
+        })
+    };
+    let label = move |model: &Model, values: &FieldValues| {
+        Some(t!(
+            model,
+            "commit-allow-offline",
+            amount = more(model, values)?
+        ))
+    };
+
+    FormSheet::new(
+        model,
+        "action-allow-offline-cards",
+        "action-allow-offline-cards",
+        build,
+    )
+    .block(model.note("offline-cards-risk", Tone::Warning))
+    .block(SheetField::amount("amount", model.localize("offline-cards-more")).required())
+    .commits(label)
+    .done_message(model.localize("offline-cards-raised"))
+}
+
 #[derive(Clone)]
 pub(crate) struct ReturnWithoutReceiptSheet;
 
@@ -152,16 +186,18 @@ impl Sheet for ReturnWithoutReceiptSheet {
         model
             .page("return-without-receipt")
             .beside_sale()
+            .block(model.text_field("code", "prompt-item").required())
             .field_row([
-                model.text_field("code", "prompt-item").required(),
                 SheetField::number("quantity", model.localize("prompt-quantity")).placeholder("1"),
+                SheetField::amount("price", model.localize("return-price"))
+                    .placeholder(model.localize("return-price-today")),
             ])
-            .block(reason_field(model, &reasons))
             .block(
                 model
                     .text_field("document", "prompt-document")
                     .submits(SUBMIT),
             )
+            .side(reason_field(model, &reasons))
             .button(item_search::find_button(model))
             .button(model.primary_button(SUBMIT, "action-return-items"))
     }
@@ -178,7 +214,7 @@ impl Sheet for ReturnWithoutReceiptSheet {
                 let command = ReturnCommand::ReturnUnreceipted {
                     code: values.string("code"),
                     quantity: values.number("quantity"),
-                    price: None,
+                    price: values.amount("price", cx.model),
                     serial: None,
                     document: values.optional("document"),
                     reason: cx.model.localize(id).to_owned(),

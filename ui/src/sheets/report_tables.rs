@@ -132,17 +132,29 @@ impl ReportTables<'_> {
         let [expected, counted, over_short] = labels.map(|id| self.model.localize(id));
         let (difference, difference_tone) =
             self.over_short(Money::from_minor(cash.over_short(), self.currency));
+        let deposit = Figure::new(
+            self.printed(printout::BANK_DEPOSIT),
+            self.money(cash.deposit),
+        );
+        let last_count = self
+            .model
+            .register()
+            .and_then(|register| register.last_count.as_deref());
+        let stays = last_count.map(|count| {
+            Figure::new(
+                self.model.localize("drawer-count-stays"),
+                self.money(count.stays.minor()),
+            )
+        });
+
         let mut blocks = vec![
             PageBlock::note(verdict, tone),
             PageBlock::Figures(vec![
                 Figure::new(expected, self.money(cash.expected)),
                 Figure::new(counted, self.money(cash.counted)),
                 Figure::new(over_short, difference).tone(difference_tone),
-                Figure::new(
-                    self.printed(printout::BANK_DEPOSIT),
-                    self.money(cash.deposit),
-                ),
             ]),
+            PageBlock::Figures(Vec::from_iter(stays.into_iter().chain([deposit]))),
         ];
         if !rows.is_empty() {
             let table = labels

@@ -7,11 +7,12 @@ use model::{
 };
 
 use super::manager::open_with_access;
-use super::{items, lists, manager, open_sheet, pay, payment_panels, questions};
+use super::{items, lists, manager, open_sheet, pay, payment_panels, questions, values};
 use crate::commands::{Action, Menu, ScreenState, command_info};
 use crate::entry::{is_all_digits, is_barcode};
 use crate::message::Effect;
 use crate::panel::{ItemPurpose, ListKind, Panel};
+use crate::pending::Check;
 use crate::sheets::add_register::AddRegisterSheet;
 use crate::sheets::back_office::BackOfficeSheet;
 use crate::sheets::backup::BackupSheet;
@@ -33,8 +34,6 @@ use crate::sheets::wifi::WifiSheet;
 use crate::sheets::{customers, receipts, register_forms};
 use crate::state::{ColorScheme, Job, Model, TextScale};
 
-/// Quantities above this limit must be confirmed.
-const PLAUSIBLE_QUANTITY_MAX: f64 = 99.0;
 const GTIN_DIGITS_MAX: usize = 14;
 
 /// Shows why the lane would refuse an action, and returns whether it would. While a command is in flight, the
@@ -54,7 +53,7 @@ pub(super) fn is_refused(model: &mut Model, action: Action) -> bool {
 
 pub(super) fn perform_action(model: &mut Model, action: Action) {
     // The lane answers these itself, so that a terminal that was just set up works at once.
-    let pays = matches!(action, Action::Total | Action::Card);
+    let pays = matches!(action, Action::Total | Action::ExactCash | Action::Card);
     if !pays && is_refused(model, action) {
         return;
     }
@@ -63,16 +62,29 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Help if model.prompt.is_none() => open_sheet(model, HelpSheet),
         // A search that is already open keeps its purpose.
         Action::Find => lists::open_item_search(model, lists::item_purpose(model)),
+        Action::Commit => values::commit(model),
+        Action::Yes => values::accept(model),
         Action::Quantity => change_quantity(model),
+        Action::VoidLine => void_line(model),
+        Action::Undo => undo_void(model),
+        Action::DismissScan => {
+            if !super::refused_scans::dismiss_newest(model) {
+                model.refuse(&Refusal::NoRefusedScan);
+            }
+        }
         Action::Customer => choose_customer(model),
         Action::Price => change_price(model),
         Action::SuspendOrResume => suspend_or_resume(model),
         Action::Returns => match take_argument(model) {
             Some(receipt) => model.await_reply(Query::Receipt { receipt }),
+            None if matches!(model.panels.last(), Some(Panel::Receipt(_))) => {
+                super::returns::begin(model)
+            }
             None => toggle_menu(model, Menu::Returns),
         },
         Action::PriceCheck => price_check(model),
         Action::Total | Action::Card => pay::handle_payment_key(model, action),
+        Action::ExactCash => pay::handle_cash_button(model, None),
         Action::VoidLast => pay::void_last(model),
         Action::More => toggle_menu(model, Menu::More),
         Action::OtherTenders => payment_panels::toggle_methods(model),
@@ -129,7 +141,13 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Receipts => open_sheet(model, ReceiptsSheet::default()),
         Action::VoidReceipt => open_receipt_form(model, receipts::void_form),
         Action::RedirectPrinting => model.await_reply(Query::RedirectPrintJobs),
-        Action::ReturnItems => super::returns::finish(model, 0),
+        Action::ReturnItems => super::returns::begin(model),
+        Action::RefundAmount | Action::CorrectTender => {
+            super::returns::open_correction(model, action)
+        }
+        Action::AllowOfflineCards => {
+            open_with_access(model, action, register_forms::offline_cards_form(model))
+        }
         Action::BackOffice if model.sheet().is_some() => {
             manager::require(model, catalog::Role::Manager, action);
         }
@@ -239,12 +257,6 @@ pub(super) fn take_argument(model: &mut Model) -> Option<String> {
     })
 }
 
-pub(super) fn is_plausible_quantity(quantity: &str) -> bool {
-    quantity
-        .parse::<f64>()
-        .is_ok_and(|pieces| pieces <= PLAUSIBLE_QUANTITY_MAX)
-}
-
 fn change_quantity(model: &mut Model) {
     let Some(line) = model.current_line() else {
         return model.refuse(&Refusal::NoSale);
@@ -252,38 +264,26 @@ fn change_quantity(model: &mut Model) {
 
     // Text that is not a number is left in the input line.
     let text = model.entry.text().trim();
-    if !is_barcode(text)
+    if catalog::Employee::is_valid_pin(text) {
+        // This is an item's code or a PIN, which a question would repeat.
+        model.entry.clear();
+        model.warn("notice-not-a-quantity");
+    } else if !is_barcode(text)
         && let Some(quantity) = i18n::parse_decimal(text)
     {
-        model.entry.clear();
-        set_quantity(model, line.number, quantity, Action::Quantity);
+        let label = questions::quantity_label(model, &line, &quantity);
+        let check = Check::new(label, model.quantity_doubt(&quantity), &model.entry.take());
+        let (line, reason) = (line.number, None);
+        values::checked(model, check, |model| {
+            model.send(LineCommand::SetQuantity {
+                line,
+                quantity,
+                reason,
+            })
+        });
     } else {
-        questions::ask_quantity(model, line.number);
+        questions::ask_quantity(model, line);
     }
-}
-
-/// Sets a line's quantity. If the quantity is implausible, the cashier must first confirm it by triggering
-/// `confirm_action`.
-pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, confirm_action: Action) {
-    let command = Command::Line(LineCommand::SetQuantity {
-        line,
-        quantity: quantity.clone(),
-        reason: None,
-    });
-    if is_plausible_quantity(&quantity) {
-        model.send(command)
-    } else {
-        confirm_quantity(model, &quantity, confirm_action, Job::Send(command));
-    }
-}
-
-/// Asks about an implausible quantity. The job runs only if `action` is the next input.
-pub(super) fn confirm_quantity(model: &mut Model, quantity: &str, action: Action, job: Job) {
-    model.show_info(
-        &t!(model, "confirm-quantity", count = quantity),
-        "confirm-again",
-    );
-    model.confirm = Some((action, job));
 }
 
 /// Makes a command that changes one line apply to the whole row that shows the line. The row's lines are merged
@@ -298,12 +298,17 @@ pub(super) fn merge_row_for(model: &mut Model, command: &Command) {
     }
 }
 
-/// Voids the selected row, or restores the line that was just voided.
-pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) {
-    if let Some(line) = voided_line {
-        model.notice = None;
-        return model.queue(Job::Restore { line });
-    }
+/// Restores the line that was voided last.
+fn undo_void(model: &mut Model) {
+    let Some(line) = model.voided_lines.pop() else {
+        return model.inform("notice-nothing-to-undo");
+    };
+    model.notice = None;
+    model.queue(Job::Restore { line });
+}
+
+/// Voids the selected row.
+fn void_line(model: &mut Model) {
     let Some(line) = model.current_line() else {
         if !super::refused_scans::dismiss_newest(model) {
             model.refuse(&Refusal::NoSale);
@@ -325,7 +330,7 @@ pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) 
         None => LineCommand::VoidLine { line: line.number },
     };
     model.send(void);
-    model.just_voided_line = Some(line.number);
+    model.voided_lines.push(line.number);
 }
 
 /// Restores a voided line by selling its item again. This works only if the code and quantity are enough to
@@ -381,21 +386,8 @@ fn change_price(model: &mut Model) {
     let Some(line) = model.current_line() else {
         return model.refuse(&Refusal::NoSale);
     };
-    let mut typed = model.entry.take();
-    let is_percent = typed
-        .strip_suffix('%')
-        .and_then(i18n::parse_decimal)
-        .is_some();
-    if !is_percent && model.parse_amount(&typed).is_none() {
-        typed.clear();
-    }
-    open_sheet(
-        model,
-        DiscountSheet {
-            line: line.number,
-            typed,
-        },
-    );
+    let typed = model.entry.take();
+    open_sheet(model, DiscountSheet { line, typed });
 }
 
 /// Suspends the open sale, or resumes a suspended one if no sale is open.

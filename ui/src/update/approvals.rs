@@ -308,7 +308,7 @@ fn handle_failed_request(model: &mut Model, ticket: RequestId, problem: &LanePro
             hint,
         } if !needs_higher_role(refusal) => {
             let sent = InFlightCommand {
-                cart: None,
+                fallback: None,
                 ticket,
                 command,
                 input_seq: model.input_seq,

@@ -2,58 +2,18 @@
 
 use api::Query;
 use model::{Command, CustomerCommand, ItemCommand, Refusal, ReturnCommand, SessionCommand};
-use money::{Money, Unit};
 
-use super::actions::{confirm_quantity, is_plausible_quantity, select_line};
-use super::{handle_action, lists, pay, payment_panels, returns, skip_item};
-use crate::amounts;
+use super::actions::select_line;
+use super::{browse, handle_action, lists, payment_panels, returns, skip_item, values};
 use crate::commands::{Action, Menu, ScreenState};
 use crate::entry::{EntryText, ItemEntry, is_all_digits, parse_item_entry};
 use crate::input::{Input, is_label};
 use crate::message::Sound;
 use crate::numbers::cash_due_to_customer;
-use crate::panel::{ItemPurpose, ListKind, ListPanel, Panel, RowAction};
-use crate::payment::PaymentPanel;
-use crate::state::{ItemPrompt, Job, MissingInput, Model, NoticeKind, scan_command};
-
-/// A typed weight above this many kilograms must be confirmed. The second limit applies to all other units.
-const PLAUSIBLE_KILOGRAMS_MAX: f64 = 25.0;
-const PLAUSIBLE_MEASURE_MAX: f64 = 50.0;
-
-/// What a prompt or panel does with a barcode.
-enum ScanPolicy {
-    /// The barcode may be its answer.
-    Takes,
-    /// The barcode is the next item, which waits until the question is answered.
-    Waits,
-    /// The panels close, and the barcode is sold.
-    Sells,
-}
-
-/// Declares what every prompt and panel does with a barcode. Those that do not take one never see it.
-fn scan_policy(model: &Model) -> ScanPolicy {
-    if let Some(prompt) = &model.prompt {
-        return match prompt.missing {
-            MissingInput::Age { .. } if typed_birth_date(model).is_some() => ScanPolicy::Takes,
-            MissingInput::Age { .. }
-            | MissingInput::Price
-            | MissingInput::Weight(_)
-            | MissingInput::ItemOrCustomer => ScanPolicy::Waits,
-            MissingInput::Serial
-            | MissingInput::GiftCard
-            | MissingInput::Lot
-            | MissingInput::KitComponent { .. } => ScanPolicy::Takes,
-        };
-    }
-
-    match model.panels.last() {
-        // The card may have been charged already, so the sale must not change.
-        Some(Panel::Payment(PaymentPanel::Standalone { .. })) => ScanPolicy::Waits,
-        Some(Panel::List(list)) if list.kind.is_search() => ScanPolicy::Takes,
-        Some(Panel::Receipt(_) | Panel::Pin(_)) => ScanPolicy::Takes,
-        Some(Panel::Menu(_) | Panel::List(_) | Panel::Payment(_)) | None => ScanPolicy::Sells,
-    }
-}
+use crate::panel::{ItemPurpose, ListKind, Panel, RowAction};
+use crate::pending::Check;
+use crate::state::{ItemPrompt, Job, MissingInput, Model, scan_command};
+use crate::target::InputTarget;
 
 pub(super) fn type_text(model: &mut Model, text: &str) {
     let key = model.scanner.key.take();
@@ -69,6 +29,10 @@ pub(super) fn type_text(model: &mut Model, text: &str) {
 pub(super) fn end_line(model: &mut Model) -> bool {
     if model.entry.is_empty() {
         return model.by_touch || !model.is_in_scan_tail();
+    }
+    // A second Enter has nothing to add.
+    if model.entry.is_entered() {
+        return false;
     }
 
     let entry = std::mem::take(&mut model.entry);
@@ -101,39 +65,86 @@ pub(super) fn handle_secret(model: &mut Model, secret: Input) {
     }
 }
 
+/// Handles Enter, which ends every scan too. It identifies an item, an option or a printed number, and never commits
+/// an amount.
 pub(super) fn submit(model: &mut Model) {
     if let Some(down) = &mut model.lane_down {
         down.retry_at_ms = 0;
     }
 
-    let input = model.classify(&model.entry);
-    match model.screen_state() {
-        ScreenState::Starting | ScreenState::SignIn | ScreenState::Locked | ScreenState::Sheet => {}
-        screen if input.is_scanned() => match scan_policy(model) {
-            ScanPolicy::Takes if screen == ScreenState::Prompt => submit_to_prompt(model),
-            ScanPolicy::Takes => submit_to_panel(model),
-            ScanPolicy::Waits => submit_item(model),
-            ScanPolicy::Sells => close_panels_and_scan(model),
-        },
-        ScreenState::Prompt => submit_to_prompt(model),
-        ScreenState::Panel => submit_to_panel(model),
-        ScreenState::ChangeDue if model.entry.is_empty() => start_next_sale(model),
-        ScreenState::Paying => match model.typed_amount() {
-            Some(amount) => {
-                model.entry.clear();
-                pay::request(model, None, Some(amount));
-            }
-            None => submit_item(model),
-        },
-        ScreenState::Sale if model.entry.is_empty() => {
-            if let Some(line) = model.selected {
-                select_line(model, line);
-            }
+    let text = model.entry.text().trim().to_owned();
+    let option = text
+        .parse::<usize>()
+        .ok()
+        .filter(|number| (1..=99).contains(number));
+    match model.input_target() {
+        InputTarget::Nothing | InputTarget::Employee | InputTarget::Sheet => {}
+        InputTarget::Item => submit_to_sale(model),
+        InputTarget::Search => submit_to_search(model, &text),
+        InputTarget::Value(kind) => values::identify(model, kind),
+        InputTarget::Answer => submit_to_question(model, option),
+        InputTarget::ItemDetail if text.is_empty() => {}
+        InputTarget::ItemDetail => values::answer_with_detail(model, text),
+        InputTarget::PanelOption | InputTarget::ReturnedItem if let Some(number) = option => {
+            pick_option(model, number - 1)
         }
-        ScreenState::Sale | ScreenState::ChangeDue if matches!(input, Input::Amount(_)) => {
-            handle_action(model, Action::CustomAmount)
+        InputTarget::PanelOption if text.is_empty() => pick_selected(model),
+        InputTarget::PanelOption => submit_to_panel(model, &text),
+        InputTarget::ReturnedItem if text.is_empty() => {
+            returns::finish_with_highlighted_reason(model)
         }
-        ScreenState::Sale | ScreenState::ChangeDue => submit_item(model),
+        InputTarget::ReturnedItem => {
+            model.entry.clear();
+            returns::scan(model, text);
+        }
+    }
+}
+
+fn submit_to_sale(model: &mut Model) {
+    match (model.classify(&model.entry), model.selected) {
+        _ if model.entry.is_empty() && model.receipt.is_some() => start_next_sale(model),
+        (_, Some(line)) if model.entry.is_empty() => select_line(model, line),
+        (Input::Amount(_), _) => handle_action(model, Action::CustomAmount),
+        (Input::Typed(_), _) if model.list().is_some() => lists::submit_name(model),
+        _ => close_panels_and_scan(model),
+    }
+}
+
+fn submit_to_question(model: &mut Model, option: Option<usize>) {
+    let is_age = model
+        .prompt
+        .iter()
+        .any(|prompt| matches!(prompt.missing, MissingInput::Age { .. }));
+    if is_age && let Some(born) = typed_birth_date(model) {
+        model.entry.clear();
+        return confirm_age(model, ItemCommand::ConfirmBirthDate { born });
+    }
+
+    match option {
+        Some(number @ 1..=2) => pick_option(model, number - 1),
+        _ => submit_item(model),
+    }
+}
+
+fn submit_to_panel(model: &mut Model, text: &str) {
+    let is_receipt_number =
+        model::ReceiptCode::parse(text).is_some_and(|code| code.secret.is_none());
+    if is_receipt_number && model.panels.last() == Some(&Panel::Menu(Menu::Returns)) {
+        handle_action(model, Action::Returns);
+    } else {
+        close_panels_and_scan(model);
+    }
+}
+
+/// Handles Enter on its own in a panel.
+fn pick_selected(model: &mut Model) {
+    let selected = match model.panels.last() {
+        Some(Panel::List(list)) if list.ticket.is_none() => Some(list.selected),
+        Some(Panel::Variants(panel)) => panel.selected,
+        _ => None,
+    };
+    if let Some(place) = selected {
+        pick_option(model, place);
     }
 }
 
@@ -151,7 +162,7 @@ pub(super) fn submit_item(model: &mut Model) {
     }
 }
 
-fn scan(model: &mut Model, code: String, quantity: Option<String>) {
+pub(super) fn scan(model: &mut Model, code: String, quantity: Option<String>) {
     let count = quantity.clone();
     add_item(
         model,
@@ -183,114 +194,41 @@ pub(super) fn set_customer(customer: impl Into<catalog::CustomerId>) -> Command 
 }
 
 fn add_item(model: &mut Model, command: ItemCommand, quantity: Option<String>) {
-    let job = Job::Send(Command::Item(command));
-    if let Some(count) = quantity.filter(|quantity| !is_plausible_quantity(quantity)) {
-        return confirm_quantity(model, &count, Action::Submit, job);
-    }
-    model.queue(job);
+    let quantity = quantity.unwrap_or_default();
+    let label = t!(
+        model,
+        "commit-quantity",
+        count = model.locale().format_decimal(&quantity)
+    );
+    let check = Check::new(label, model.quantity_doubt(&quantity), "");
+
+    values::checked(model, check, |model| model.send(command));
     dismiss_receipt(model);
 }
 
 /// Sells the item on a tile. A number typed beforehand is the quantity.
 pub(super) fn sell_tile(model: &mut Model, code: String) {
-    // A second touch on the same tile confirms a large quantity.
-    if let Some((_, job)) = model.confirm.take()
-        && job.scanned_code() == Some(&code)
-    {
-        return model.queue(job);
-    }
-
     let typed = model.entry.take();
     let quantity = match parse_item_entry(&typed) {
         ItemEntry {
             quantity: Some(quantity),
             code,
         } if code.is_empty() => Some(quantity),
+        // This is an item's code or a PIN, which a question would repeat.
+        _ if catalog::Employee::is_valid_pin(typed.trim()) => {
+            return model.warn("notice-not-a-quantity");
+        }
         _ => i18n::parse_decimal(&typed),
     };
+
     let tile = model.tile(&code).cloned();
-    match tile.and_then(|tile| Some((tile.description, tile.variants?))) {
-        Some((name, choice)) => lists::open_variants(model, name, choice, quantity),
+    match tile.and_then(|tile| Some((tile.description, tile.product?))) {
+        Some((name, product)) => browse::open_variants(model, name, code, product, quantity),
         None => add_item(model, sell(code, quantity.clone()), quantity),
     }
 }
 
-/// Handles the answer to an item prompt.
-fn submit_to_prompt(model: &mut Model) {
-    let text = model.entry.text().trim().to_owned();
-    let Some(ItemPrompt { missing, .. }) = &model.prompt else {
-        return;
-    };
-    match missing {
-        MissingInput::Age { .. } if let Some(born) = typed_birth_date(model) => {
-            model.entry.clear();
-            confirm_age(model, ItemCommand::ConfirmBirthDate { born })
-        }
-        MissingInput::Age { .. } | MissingInput::ItemOrCustomer => match text.parse::<usize>() {
-            Ok(choice @ 1..=2) => pick_option(model, choice - 1),
-            _ => submit_item(model),
-        },
-        // Read the scale again.
-        MissingInput::Weight(_) if text.is_empty() => retry_with_input(model, None),
-        MissingInput::Price | MissingInput::Weight(_) => match parse_answer(model, &text) {
-            Some(number) => answer_with_number(model, number),
-            None => submit_item(model),
-        },
-        _ if text.is_empty() => {}
-        _ => retry_with_input(model, Some(text)),
-    }
-}
-
-/// Answers the open prompt with a weight or a price. An implausible one must be confirmed, because it is often
-/// the code of the next item.
-fn answer_with_number(model: &mut Model, number: String) {
-    let (Some(prompt), Some(view)) = (&model.prompt, &model.view) else {
-        return;
-    };
-    let question = match prompt.missing {
-        // No weight looks like this, and the question would repeat a PIN.
-        MissingInput::Weight(_) if catalog::Employee::is_valid_pin(&number) => {
-            model.entry.clear();
-            return model.warn("not-an-answer");
-        }
-        MissingInput::Weight(unit) => {
-            let max = if unit == Unit::Kilogram {
-                PLAUSIBLE_KILOGRAMS_MAX
-            } else {
-                PLAUSIBLE_MEASURE_MAX
-            };
-            let is_large = number.parse::<f64>().is_ok_and(|measure| measure > max);
-            is_large.then(|| {
-                format!(
-                    "{} {}",
-                    model.locale().format_decimal(&number),
-                    unit.symbol()
-                )
-            })
-        }
-        _ => Money::parse(&number, view.currency)
-            .ok()
-            .filter(|price| !amounts::is_plausible(*price, None))
-            .map(|price| model.format_total(price)),
-    };
-    let Some(value) = question else {
-        return retry_with_input(model, Some(number));
-    };
-    let message = t!(
-        model,
-        "confirm-measure",
-        value = value,
-        item = prompt.description
-    );
-    model.entry.clear();
-    model.play_sound(Sound::Prompt);
-    let hint = model.localize("confirm-measure-hint");
-    model.notify(NoticeKind::Refused, &message, hint);
-    model.confirm = Some((Action::Submit, Job::Answer(number)));
-}
-
-/// Answers the open prompt with input that arrived before it: a license, or a weight or price whose decimal
-/// separator distinguishes it from an item code.
+/// Answers the open prompt with input that arrived before it: a license, or a committed weight or price.
 pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
     match model.prompt.as_ref().map(|prompt| &prompt.missing) {
         Some(MissingInput::Age { .. }) => {
@@ -305,27 +243,21 @@ pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
                 confirm_age(model, confirmation);
             }
         }
-        Some(MissingInput::Weight(_) | MissingInput::Price) => {
-            let typed = match model.outbox.front().map(|queued| &queued.job) {
-                Some(Job::Send(Command::Item(ItemCommand::Scan {
-                    code: typed,
-                    quantity: None,
-                    ..
-                }))) => typed,
-                Some(Job::Press {
-                    action: Action::CustomAmount,
-                    typed,
-                }) => typed,
-                _ => return,
+        Some(MissingInput::Weight { .. } | MissingInput::Price) => {
+            let Some(Job::Press {
+                action: Action::Commit,
+                typed,
+            }) = model.jobs().next().cloned()
+            else {
+                return;
             };
-            if typed.contains(['.', ','])
-                && let Some(number) = parse_answer(model, typed)
-            {
-                model.outbox.pop_front();
-                let typing = std::mem::take(&mut model.entry);
-                answer_with_number(model, number);
-                model.entry = typing;
-            }
+
+            // The key was pressed before its label was on screen.
+            model.outbox.pop_front();
+            let typing = std::mem::take(&mut model.entry);
+            let doubt = model.localize("doubt-typed-ahead").to_owned();
+            values::commit_answer(model, &typed, Some(doubt));
+            model.entry = typing;
         }
         _ => {}
     }
@@ -354,14 +286,6 @@ pub(super) fn reopen_prompt(model: &mut Model, input_seq: u64, refusal: &Refusal
     }
     model.prompt = Some(prompt);
     true
-}
-
-/// Parses the price or the weight that the open prompt asks for.
-fn parse_answer(model: &Model, text: &str) -> Option<String> {
-    match model.prompt.as_ref()?.missing {
-        MissingInput::Price => model.parse_amount(text),
-        _ => i18n::parse_decimal(text),
-    }
 }
 
 /// Returns the date in the input line. Many barcodes of eight digits are also dates, but not in a living person's
@@ -406,7 +330,7 @@ fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Optio
             ..
         }) => match missing {
             MissingInput::Price => *price = text,
-            MissingInput::Weight(_) => *quantity = text,
+            MissingInput::Weight { .. } => *quantity = text,
             _ => *serial = text,
         },
         Command::Item(ItemCommand::Sell {
@@ -418,62 +342,27 @@ fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Optio
             ..
         }) => match missing {
             MissingInput::Price => *price = text,
-            MissingInput::Weight(_) => *quantity = text,
-            MissingInput::Serial | MissingInput::GiftCard => *serial = text,
+            MissingInput::Weight { .. } => *quantity = text,
+            MissingInput::Serial | MissingInput::GiftCard { .. } => *serial = text,
             MissingInput::Lot => *lot = text,
             MissingInput::KitComponent { .. } => chosen.extend(text),
-            MissingInput::Age { .. } | MissingInput::ItemOrCustomer => {}
+            MissingInput::Age { .. }
+            | MissingInput::ItemOrCustomer
+            | MissingInput::Confirmation(_) => {}
         },
         _ => {}
     }
 }
 
-fn submit_to_panel(model: &mut Model) {
-    let text = model.entry.text().trim().to_owned();
-    let receipt = model::ReceiptCode::parse(&text);
-    match model.panels.last().cloned() {
-        Some(Panel::Menu(Menu::Returns))
-            if receipt.as_ref().is_some_and(|code| code.secret.is_none()) =>
-        {
-            handle_action(model, Action::Returns)
-        }
-        Some(Panel::Payment(panel)) => payment_panels::submit(model, panel),
-        Some(Panel::List(list)) => submit_to_list(model, &list, &text),
-        Some(Panel::Menu(_)) if !text.is_empty() => match text.parse::<usize>() {
-            Ok(number @ 1..=99) => pick_option(model, number - 1),
-            // The text is not a menu number, so it is either the next item or a receipt to return items from.
-            _ => close_panels_and_scan(model),
-        },
-        Some(Panel::Receipt(of)) => match text.parse::<usize>() {
-            Ok(number @ 1..=99) => pick_option(model, number - 1),
-            _ if text.is_empty() => returns::finish(model, of.reason),
-            _ => match of.selectable_line_index(model, &text) {
-                Some(place) => pick_option(model, place),
-                None if model::is_receipt_or_ticket(&text) => close_panels_and_scan(model),
-                // An item scanned for a return must not be sold by mistake, nor one for sale be forgotten.
-                None => {
-                    let scan = model::RefusedScan {
-                        code: model.entry.take(),
-                        reason: model.localize("notice-not-on-receipt").to_owned(),
-                        is_unknown: false,
-                        lacks_variant: false,
-                    };
-                    super::refused_scans::record(model, scan);
-                }
-            },
-        },
-        Some(Panel::Menu(_) | Panel::Pin(_)) | None => {}
-    }
-}
-
 /// Handles a code that was entered while a panel was open: closes all panels and processes the scan.
-fn close_panels_and_scan(model: &mut Model) {
+pub(super) fn close_panels_and_scan(model: &mut Model) {
+    browse::abandon_variant(model);
     model.panels.clear();
     submit_item(model);
 }
 
 /// Sells an item, checks its price or returns its bottle, depending on the search that is open.
-fn use_item(model: &mut Model, code: String, quantity: Option<String>) {
+pub(super) fn use_item(model: &mut Model, code: String, quantity: Option<String>) {
     model.entry.clear();
     match lists::item_purpose(model) {
         ItemPurpose::Sell => {
@@ -524,34 +413,21 @@ pub(super) fn submit_to_item_search(model: &mut Model) {
     }
 }
 
-fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
-    if let ListKind::Items {
-        auto_opened: false, ..
-    } = list.kind
-    {
+fn submit_to_search(model: &mut Model, text: &str) {
+    let Some(list) = model
+        .list()
+        .filter(|list| list.kind == ListKind::Customers)
+        .cloned()
+    else {
         return submit_to_item_search(model);
-    }
-    if !list.kind.is_search() && !text.is_empty() {
-        return match text.parse::<usize>() {
-            Ok(number @ 1..) if number <= list.rows.len() => pick_option(model, number - 1),
-            _ => close_panels_and_scan(model),
-        };
-    }
+    };
+
     let chosen = list.rows.get(list.selected).map(|row| &row.action);
     let may_be_phone = (9..=11).contains(&text.len());
     let is_code = is_label(text) || (model.has_scan_in_entry() && !may_be_phone);
     let is_current = list.ticket.is_none() && list.search_text == text;
     let has_match = is_current && matches!(chosen, Some(RowAction::Send(_)));
     match list.kind {
-        // Try the text as an item code first. The selected search result is used only if the text turns out
-        // not to be a code.
-        ListKind::Items { .. } => {
-            let code = parse_item_entry(text).code;
-            if !code.is_empty() && chosen.is_some() && list.ticket.is_none() {
-                model.name_match = Some((code, list.selected));
-            }
-            close_panels_and_scan(model);
-        }
         // The lane tells a customer's card from the next item.
         ListKind::Customers if is_code && !has_match => close_panels_and_scan(model),
         // The results have not arrived yet, but a customer number can be used without them.
@@ -576,6 +452,17 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
             0 => confirm_age(model, ItemCommand::ConfirmAge { years }),
             _ => skip_item(model),
         };
+    }
+    if let Some(ItemPrompt {
+        missing: MissingInput::Confirmation(check),
+        ..
+    }) = &model.prompt
+    {
+        // The first option sells the item. Accepting the value has a key of its own.
+        if place == 0 && check.item.is_some() {
+            values::reject(model, true);
+        }
+        return;
     }
     if let Some(prompt) = model
         .prompt
@@ -603,20 +490,19 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
             payment_panels::pick(model, panel, place);
         }
         Some(Panel::Receipt(_)) => returns::pick(model, place),
+        Some(Panel::Variants(panel)) => browse::pick_variant(model, &panel.clone(), place),
         Some(Panel::List(list)) => {
             let quantity = match &list.kind {
                 _ if !typed.code.is_empty() && typed.quantity.is_some() => typed.quantity,
-                ListKind::Items { quantity, .. } | ListKind::Variants { quantity, .. } => {
-                    quantity.clone()
-                }
+                ListKind::Items { quantity, .. } => quantity.clone(),
                 _ => None,
             };
-            let row_action = list.rows.get(place).map(|row| row.action.clone());
-            match row_action.unwrap_or_default() {
+            let row = list.rows.get(place).cloned().unwrap_or_default();
+            match row.action {
                 RowAction::Nothing => {}
                 RowAction::Sell(code) => use_item(model, code, quantity),
-                RowAction::Variants(name, choice) => {
-                    lists::open_variants(model, name, choice, quantity)
+                RowAction::Variants(code, product) => {
+                    browse::open_variants(model, row.title, code, product, quantity)
                 }
                 RowAction::Send(command) => model.close_and_send(*command),
                 RowAction::Receipt(receipt) => model.await_reply(Query::Receipt { receipt }),
@@ -629,9 +515,9 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
 
 /// Dismisses the receipt.
 pub(super) fn start_next_sale(model: &mut Model) {
-    model.receipt = None;
     model.entry.clear();
     model.notice = None;
+    dismiss_receipt(model);
 }
 
 /// Dismisses the receipt because the next sale has begun. The change due remains visible as a notice.

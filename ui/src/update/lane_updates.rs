@@ -12,18 +12,17 @@ use model::{
 
 use super::enter::{self, dismiss_receipt};
 use super::{
-    approvals, connection, first_run, pay, questions, refused_scans, replies, sheets, sign_in,
+    approvals, browse, connection, first_run, pay, questions, refused_scans, replies, sheets,
+    sign_in,
 };
 use crate::message::Sound;
+use crate::panel::RowAction;
 use crate::state::{
     InFlightCommand, ItemPrompt, LaneDown, MissingInput, Model, NoticeKind, RETRY_DELAY_MS,
     sells_item, without_approval,
 };
 
 pub(super) fn apply_update(model: &mut Model, update: Update) {
-    if let Update::View(view) = &update {
-        connection::track_late_scans(model, view);
-    }
     if matches!(update, Update::View(_) | Update::FirstRun(_)) {
         model.disconnected = false;
         first_run::clear_fault(model);
@@ -41,15 +40,31 @@ pub(super) fn apply_update(model: &mut Model, update: Update) {
         Update::Reply { request_id, reply } => {
             if model.takeover.ticket == Some(request_id) {
                 super::takeover::apply_reply(model, reply)
-            } else if refused_scans::awaits(model, request_id) {
-                refused_scans::finish_lookup(model, reply)
             } else {
                 replies::apply_reply(model, request_id, reply)
             }
         }
         Update::TerminalEvent(event) => match *event {
-            Event::Sale(SaleEvent::Surrendered { to, open, .. }) => {
-                connection::refuse_late_scans(model, open.id);
+            Event::Sale(SaleEvent::Surrendered {
+                open,
+                to,
+                lines_taken,
+                ..
+            }) => {
+                let missed = open
+                    .lines
+                    .into_iter()
+                    .skip(lines_taken)
+                    .filter(|line| !line.voided && line.detail.linked_to.is_none());
+                for line in missed {
+                    refused_scans::record_with_reason(
+                        model,
+                        line.code.clone(),
+                        "refused-scan-taken-over",
+                    );
+                }
+
+                model.hold_notice();
                 let (message, hint) = Refusal::TakenOver { lane: to }.localize(model.locale());
                 model.notify(NoticeKind::Refused, &message, hint);
             }
@@ -86,9 +101,15 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     let sale = model.cart().map(|cart| cart.rows(model.totals()));
     model.sale = sale.unwrap_or_default();
 
-    if cart_before.is_some() && cart_before != model.cart().map(|cart| cart.id) {
+    let cart = model.cart().map(|cart| cart.id);
+    if cart_before.is_some() && cart_before != cart {
         sheets::close_beside_sale(model);
     }
+    // These scans were queued behind the one that opened the sale.
+    for queued in &mut model.outbox {
+        super::name_cart(&mut queued.job, cart);
+    }
+
     model.view_at_ms = model.clock_ms;
     model.demo_step = None;
     model.lane_down = None;
@@ -134,6 +155,8 @@ fn reset_session(model: &mut Model) {
         tiles: old.tiles,
         tiles_version: old.tiles_version,
         tile_view: old.tile_view,
+        shelf: old.shelf,
+        photos: old.photos,
         appearance: old.appearance,
         takeover: old.takeover,
         next_ticket: old.next_ticket,
@@ -166,7 +189,7 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
             for event in &output.events {
                 announce_event(model, event);
             }
-            connection::void_stray_scan(model, &sent, &output.events);
+
             model.notice = failure.or(model.notice.take());
         }
         Err(LaneProblem::Refused {
@@ -261,11 +284,13 @@ fn announce_event(model: &mut Model, event: &Event) {
     match event {
         Event::Training(TrainingEvent::Training { event }) => announce_event(model, event),
         Event::Cart(CartEvent::LineVoided { line, .. }) => {
-            let mut all = model.cart().into_iter().flat_map(|cart| &cart.lines);
-            let line = all.find(|known| known.number == *line);
-            let item = line
-                .map(|line| line.description.clone())
-                .unwrap_or_default();
+            // Every item that was voided in a row is named, so that a second press cannot go unnoticed.
+            let all = model.cart().into_iter().flat_map(|cart| &cart.lines);
+            let voided = all.filter(|known| {
+                known.voided
+                    && (known.number == *line || model.voided_lines.contains(&known.number))
+            });
+            let item = voided.map(|line| &line.description).join(", ");
             model.show_info(
                 &t!(model, "notice-removed", item = item),
                 "notice-removed-hint",
@@ -301,6 +326,20 @@ fn announce_event(model: &mut Model, event: &Event) {
         Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
             model.show_info(&t!(model, "notice-starting-cash", amount = float), "");
         }
+        Event::Drawer(DrawerEvent::TenderCorrected {
+            receipt,
+            correction,
+            ..
+        }) => {
+            let tender = correction.to.kind();
+            let message = t!(
+                model,
+                "notice-tender-corrected",
+                receipt = receipt,
+                tender = tender.localize(model.locale())
+            );
+            model.show_info(&message, "");
+        }
         Event::Drawer(DrawerEvent::NoSale { .. }) => model.inform("notice-drawer-open"),
         Event::Cart(CartEvent::NoteAdded { .. })
         | Event::Drawer(DrawerEvent::DrawerAssigned { .. })
@@ -317,18 +356,15 @@ pub(super) fn handle_refusal(
     hint: &str,
 ) {
     let input_seq = sent.input_seq;
-    model.just_voided_line = None;
-    if let (Refusal::TakenOver { .. }, Some((cart, _))) = (&refusal, &model.late_scans) {
-        connection::refuse_late_scans(model, *cart);
-    }
+    model.voided_lines.clear();
+
     if sign_in::handle_refusal(model, &sent.command, input_seq, &refusal)
         || approvals::handle_refusal(model, &sent.command, &refusal)
         || pay::handle_refusal(model, &sent.command, &refusal)
     {
         return;
     }
-    if connection::record_if_stray(model, &sent) || enter::reopen_prompt(model, input_seq, &refusal)
-    {
+    if enter::reopen_prompt(model, input_seq, &refusal) || sell_fallback(model, &sent, &refusal) {
         return;
     }
     if let Some(prompt) = prompt_for(model, &sent.command, &refusal, input_seq) {
@@ -370,6 +406,29 @@ pub(super) fn handle_refusal(
     }
 }
 
+/// Uses the search result that was selected when a name was entered, if the name is no code. Returns whether it did.
+fn sell_fallback(model: &mut Model, sent: &InFlightCommand, refusal: &Refusal) -> bool {
+    let (
+        Command::Item(ItemCommand::Scan { quantity, .. }),
+        Some(row),
+        Refusal::UnknownCode { .. } | Refusal::BadCode { .. },
+    ) = (&sent.command, sent.fallback.clone(), refusal)
+    else {
+        return false;
+    };
+
+    match row.action {
+        RowAction::Sell(code) => {
+            model.queue_at_front(enter::sell(code, quantity.clone()), sent.input_seq)
+        }
+        RowAction::Variants(code, product) => {
+            browse::open_variants(model, row.title, code, product, quantity.clone())
+        }
+        _ => return false,
+    }
+    true
+}
+
 fn open_prompt(model: &mut Model, question: ItemPrompt) {
     model.play_sound(Sound::Prompt);
     let is_shown = model.cart().is_some_and(|cart| cart.age_confirmed > 0);
@@ -392,12 +451,10 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
             crate::sheets::register_forms::confirm_date_form(model),
         );
     }
-    if let Command::Item(
-        ItemCommand::Scan { code, quantity, .. } | ItemCommand::Sell { code, quantity, .. },
-    ) = &command
+    if let Command::Item(ItemCommand::Scan { code, .. } | ItemCommand::Sell { code, .. }) = &command
         && concerns_an_item(&refusal)
     {
-        return refused_scans::handle(model, code, quantity, &refusal, message, hint);
+        return refused_scans::handle(model, code, &refusal, message, hint);
     }
 
     if adds_a_line(&command) {
@@ -466,7 +523,11 @@ fn prompt_for(
         ),
         Refusal::PriceNeeded { description, .. } => (MissingInput::Price, description),
         Refusal::SerialNeeded { description, .. } => (MissingInput::Serial, description),
-        Refusal::GiftCardNeeded { description, .. } => (MissingInput::GiftCard, description),
+        Refusal::GiftCardNeeded {
+            description,
+            amount,
+            ..
+        } => (MissingInput::GiftCard { amount: *amount }, description),
         Refusal::ItemOrCustomer { description, .. } => (MissingInput::ItemOrCustomer, description),
         Refusal::LotNeeded { description, .. } => (MissingInput::Lot, description),
         Refusal::ChoiceNeeded {
@@ -479,19 +540,53 @@ fn prompt_for(
             let options = of.values().join(", ");
             (MissingInput::KitComponent { left, options }, description)
         }
-        Refusal::MeasureNeeded {
-            description, unit, ..
-        }
-        | Refusal::WeightNeeded {
-            description, unit, ..
-        } => (MissingInput::Weight(*unit), description),
+        &Refusal::MeasureNeeded {
+            ref description,
+            unit,
+            ref price,
+            ..
+        } => (
+            MissingInput::Weight {
+                unit,
+                price: **price,
+                tare_grams: 0,
+            },
+            description,
+        ),
+        &Refusal::WeightNeeded {
+            ref description,
+            unit,
+            ref price,
+            tare_grams,
+            ..
+        } => (
+            MissingInput::Weight {
+                unit,
+                price: **price,
+                tare_grams,
+            },
+            description,
+        ),
         _ => return None,
     };
-    let is_plain = matches!(missing, MissingInput::Age { .. } | MissingInput::Weight(_));
+    let is_plain = matches!(
+        missing,
+        MissingInput::Age { .. } | MissingInput::Weight { .. }
+    );
     let sell = match command {
-        Command::Item(ItemCommand::Scan { code, quantity, .. }) if !is_plain => {
-            Command::Item(enter::sell(code.clone(), quantity.clone()))
-        }
+        Command::Item(ItemCommand::Scan {
+            code,
+            quantity,
+            cart,
+        }) if !is_plain => Command::Item(ItemCommand::Sell {
+            code: code.clone(),
+            quantity: quantity.clone(),
+            price: None,
+            serial: None,
+            chosen: Vec::new(),
+            lot: None,
+            cart: *cart,
+        }),
         command => command.clone(),
     };
     Some(ItemPrompt {

@@ -15,14 +15,7 @@ pub(super) fn refresh_search(model: &mut Model) {
     }
     match model.panels.last() {
         Some(Panel::List(list)) if list.kind.is_search() => {
-            let is_over = matches!(
-                &list.kind,
-                ListKind::Items {
-                    auto_opened: true,
-                    ..
-                }
-            ) && !is_name;
-            if is_over {
+            if list.is_for_typed_name() && !is_name {
                 model.panels.pop();
                 return;
             }
@@ -48,6 +41,7 @@ pub(super) fn refresh_search(model: &mut Model) {
 
 /// Gives up a search that still waits for its results, so that the next input is not appended to it.
 pub(super) fn drop_entered_search(model: &mut Model) {
+    submit_entered_name(model);
     if let Some(Panel::List(list)) = model.panels.last_mut()
         && list.is_entered()
         && !model.entry.is_empty()
@@ -55,6 +49,44 @@ pub(super) fn drop_entered_search(model: &mut Model) {
         *list = ListPanel::new(list.kind.clone());
         model.entry.clear();
         super::connection::report_dropped(model);
+    }
+}
+
+/// Handles Enter after a typed name. The lane tries it as a code first, such as a coupon's. Otherwise, the result that
+/// the cashier saw selected is sold.
+pub(super) fn submit_name(model: &mut Model) {
+    let is_down = super::connection::is_down(model);
+    let Some(Panel::List(list)) = model.panels.last_mut() else {
+        return;
+    };
+    if list.ticket.is_some() && !is_down {
+        list.picks_first = true;
+        return;
+    }
+
+    let fallback = list
+        .rows
+        .get(list.selected)
+        .filter(|_| list.ticket.is_none())
+        .cloned();
+    let before = model.input_seq;
+    super::enter::close_panels_and_scan(model);
+    if let Some(queued) = model
+        .outbox
+        .iter_mut()
+        .find(|queued| queued.input_seq > before)
+    {
+        queued.fallback = fallback;
+    }
+}
+
+/// Submits a name whose results have not arrived before the next input. It can then only be a code.
+pub(super) fn submit_entered_name(model: &mut Model) {
+    if model
+        .list()
+        .is_some_and(|list| list.is_for_typed_name() && list.is_entered())
+    {
+        super::enter::close_panels_and_scan(model);
     }
 }
 
@@ -136,29 +168,6 @@ pub(super) fn open_customer_search(model: &mut Model, search_text: &str, auto_pi
 pub(super) fn open_list(model: &mut Model, kind: ListKind, query: Query) {
     model.open_panel(Panel::List(ListPanel::new(kind)));
     load_rows(model, query);
-}
-
-/// Lists the values of a product's next option, for the same purpose as the list that was open.
-pub(super) fn open_variants(
-    model: &mut Model,
-    name: String,
-    choice: api::VariantChoice,
-    quantity: Option<String>,
-) {
-    let purpose = item_purpose(model);
-    let name = match model.list().map(|list| &list.kind) {
-        Some(ListKind::Variants { name, .. }) => name.clone(),
-        _ => name,
-    };
-    // Going back would otherwise return to a search without its text.
-    model.close_item_search();
-
-    let kind = ListKind::Variants {
-        name,
-        purpose,
-        quantity,
-    };
-    open_list(model, kind, Query::Variants { choice });
 }
 
 /// Lists the suspended sales of all lanes. If there is only one, it is resumed immediately.

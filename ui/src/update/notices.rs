@@ -21,7 +21,6 @@ impl Model {
 pub(super) struct NoticeContext {
     notice: Option<Notice>,
     screen: (ScreenState, usize, usize),
-    was_confirming: bool,
 }
 
 impl NoticeContext {
@@ -29,17 +28,15 @@ impl NoticeContext {
         NoticeContext {
             notice: model.notice.clone(),
             screen: (model.screen_state(), model.panels.len(), model.sheets.len()),
-            was_confirming: model.confirm.is_some(),
         }
     }
 
-    /// Removes the notice if the user's input has led to another screen or has canceled the confirmation that
-    /// the notice asked for, or if the notice is old.
+    /// Removes the notice if the user's input has led to another screen , or if the notice is old.
     pub fn clear_if_stale(self, model: &mut Model, is_input: bool) {
         let is_refusal = |notice: &Notice| notice.kind != NoticeKind::Info;
         let is_held = model.clock_ms < model.notice_held_ms && self.notice.iter().any(is_refusal);
         let is_displaced = match &model.notice {
-            Some(notice) => !is_refusal(notice) && model.confirm.is_none(),
+            Some(notice) => !is_refusal(notice),
             None => !is_input,
         };
         if is_held && is_displaced {
@@ -52,11 +49,10 @@ impl NoticeContext {
             return;
         }
         let screen = (model.screen_state(), model.panels.len(), model.sheets.len());
-        let has_moved_on =
-            screen != self.screen || (self.was_confirming && model.confirm.is_none());
+        let has_moved_on = screen != self.screen;
         let is_old = model.clock_ms >= model.notice_shown_ms + INFO_LIFETIME_MS;
         let is_stale = |notice: &mut Notice| match notice.kind {
-            NoticeKind::Info => (is_input && has_moved_on) || (is_old && model.confirm.is_none()),
+            NoticeKind::Info => (is_input && has_moved_on) || is_old,
             NoticeKind::Refused => is_input && has_moved_on && !is_held,
             NoticeKind::Failed => false,
         };

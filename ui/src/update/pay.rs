@@ -4,16 +4,18 @@
 //! lane refuses the tender if either has changed. An amount that was typed is used or reported, never ignored.
 
 use model::{
-    CardEvent, CardOperation, CardResponse, Command, Event, ItemCommand, PaymentMethod,
-    PricingCommand, Refusal, TenderCommand, TenderLocation,
+    CardEvent, CardOperation, CardResponse, Command, Event, PaymentMethod, PricingCommand, Refusal,
+    TenderCommand, TenderLocation,
 };
 use money::Money;
 
-use super::{approvals, capitalize, connection, payment_panels, refused_scans};
+use super::{approvals, capitalize, connection, payment_panels, values};
 use crate::amounts;
-use crate::commands::{Action, ScreenState};
+use crate::commands::Action;
 use crate::message::{Sound, VoidTarget};
-use crate::payment::{PaymentAttempt, PaymentPanel, PaymentWarning};
+use crate::numbers::suggested_cash_amounts;
+use crate::payment::{CardFailure, PaymentAttempt, PaymentPanel, PaymentWarning};
+use crate::pending::Check;
 use crate::state::{Job, Model, NoticeKind};
 
 /// The input line holds text that is not an amount. The cashier has been told.
@@ -31,32 +33,28 @@ pub(super) fn take_amount(model: &mut Model) -> Result<Option<String>, NotAnAmou
     Ok(amount.or(model.listed_amount()))
 }
 
-/// Handles the Cash and Card keys. Without an amount, the first press of Cash shows the keypad, and the second
-/// tenders the exact amount. A refund takes one press.
+/// Handles the Cash and Card keys. Cash never pays without an amount, and only shows the keypad.
 pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
-    if has_unapplied_input(model) {
+    if has_unapplied_input(model) || has_unsettled_scans(model) {
         return;
     }
-    if let Some(PaymentPanel::Confirm { warning, attempt }) = model.payment_panel().cloned()
-        && attempt.key() == Some(action)
-        && model.entry.is_empty()
-    {
-        // A key that was pressed before the warning appeared cannot confirm it.
-        if model.insert_at.is_none() {
-            confirm(model, warning, attempt);
-        }
-        return;
-    }
+    let typed = model.entry.text().to_owned();
     let Ok(amount) = take_amount(model) else {
         return;
     };
-    if action == Action::Card {
-        return request(model, Some(PaymentMethod::Card { tip: None }), amount);
-    }
-    let shows_keypad = model.screen_state() == ScreenState::Paying;
-    if amount.is_some() || shows_keypad || model.is_refund() || model.pending_approval.is_some() {
-        request(model, None, amount);
-    } else if can_pay(model) && !super::actions::is_refused(model, action) {
+
+    if !model.lines().is_empty() && model.balance_due().is_some_and(Money::is_zero) {
+        model.warn("notice-nothing-due");
+    } else if action == Action::Card {
+        request(
+            model,
+            Some(PaymentMethod::Card { tip: None }),
+            amount,
+            &typed,
+        );
+    } else if amount.is_some() {
+        request(model, None, amount, &typed);
+    } else if can_pay(model, false) && !super::actions::is_refused(model, action) {
         model.close_panels();
         model.notice = None;
         model.paying = true;
@@ -69,26 +67,57 @@ pub(super) fn has_unapplied_input(model: &mut Model) -> bool {
     id.map(|id| model.warn(id)).is_some()
 }
 
+/// Returns whether an item may be about to leave unpaid, and tells the cashier if so.
+fn has_unsettled_scans(model: &mut Model) -> bool {
+    let has_some = !model.refused_scans().is_empty();
+    if has_some {
+        model.warn("notice-settle-scans");
+    }
+    has_some
+}
+
 /// Returns whether a payment can start, and tells the cashier if it cannot.
-fn can_pay(model: &mut Model) -> bool {
+fn can_pay(model: &mut Model, has_amount: bool) -> bool {
     if connection::is_down(model) {
         connection::report_not_accepted(model);
     } else if !model.lines().is_empty() {
         return true;
-    } else if model.receipt.is_none() {
+    } else if model.receipt.is_none() || has_amount {
         // An extra key press right after the sale was paid is ignored.
         model.refuse(&Refusal::NothingToPay);
     }
     false
 }
 
-/// Pays or refunds with a method, or in cash if `with` is `None`. The amount defaults to the balance.
-pub(super) fn request(model: &mut Model, with: Option<PaymentMethod>, amount: Option<String>) {
-    if can_pay(model)
-        && let Some(sale) = model.shown_sale()
-    {
-        proceed(model, PaymentAttempt { with, amount, sale }, None);
-    }
+/// Pays or refunds with a method, or in cash if `with` is `None`. The amount defaults to the balance. `typed` is the
+/// text that it was read from, if any.
+pub(super) fn request(
+    model: &mut Model,
+    with: Option<PaymentMethod>,
+    amount: Option<String>,
+    typed: &str,
+) {
+    let Some(sale) = can_pay(model, amount.is_some())
+        .then(|| model.shown_sale())
+        .flatten()
+    else {
+        return;
+    };
+    let attempt = PaymentAttempt { with, amount, sale };
+    let money = attempt.money();
+
+    let is_large = attempt.with.is_none() && !amounts::is_plausible(money, Some(sale.due));
+    let doubt = is_large.then(|| t!(model, "confirm-cash", given = money, due = sale.due.abs()));
+    // These amounts are so common that they cannot be worth a question, even if an item has their number.
+    let is_usual = money == sale.due.abs() || suggested_cash_amounts(sale.due).contains(&money);
+    let check = Check::new(
+        attempt.label(model),
+        doubt,
+        if is_usual { "" } else { typed },
+    );
+
+    super::lookups::forget(model, typed);
+    values::checked(model, check, |model| proceed(model, attempt, None));
 }
 
 /// Shows the first warning that follows the `confirmed` one, or sends the tender if there is none.
@@ -100,8 +129,10 @@ pub(super) fn proceed(
     if connection::is_down(model) {
         return connection::report_payment_not_accepted(model, attempt);
     }
-    let is_large_cash =
-        attempt.with.is_none() && !amounts::is_plausible(attempt.money(), Some(attempt.sale.due));
+    if !attempt.is_standalone() && has_unsettled_scans(model) {
+        return payment_panels::close(model);
+    }
+
     let warnings = [
         (
             PaymentWarning::TotalChanged,
@@ -110,11 +141,6 @@ pub(super) fn proceed(
         (
             PaymentWarning::UnfinishedChange,
             model.pending_approval.is_some(),
-        ),
-        (PaymentWarning::LargeCash, is_large_cash),
-        (
-            PaymentWarning::RefusedScans,
-            !model.refused_scans().is_empty(),
         ),
     ];
     let mut warnings = warnings.into_iter();
@@ -129,8 +155,7 @@ pub(super) fn proceed(
         model.input_seq += 1;
         return model.queue_at_front(attempt.into_command(), model.input_seq);
     }
-    if attempt.key() == Some(Action::Card) {
-        // A refused key must not leave the cash keypad open, where the next item's number would be cash.
+    if matches!(attempt.with, Some(PaymentMethod::Card { .. })) {
         model.paying |= model.lane_refusal(Action::Card).is_none();
         model.payment.is_card_canceled = false;
     }
@@ -139,20 +164,22 @@ pub(super) fn proceed(
 
 fn show_warning(model: &mut Model, warning: PaymentWarning, attempt: PaymentAttempt) {
     model.notice = None;
-    model.payment.refused_page = 0;
+
     model.play_sound(Sound::Prompt);
     payment_panels::show(model, PaymentPanel::Confirm { warning, attempt });
 }
 
-/// Continues a payment after the cashier has accepted a warning.
-pub(super) fn confirm(model: &mut Model, warning: PaymentWarning, attempt: PaymentAttempt) {
+/// Continues a payment after the cashier has accepted the warning on screen.
+pub(super) fn accept_warning(model: &mut Model) {
+    let Some(PaymentPanel::Confirm { warning, attempt }) = model.payment_panel().cloned() else {
+        return;
+    };
     if connection::is_down(model) {
         return connection::report_payment_not_accepted(model, attempt);
     }
-    match warning {
-        PaymentWarning::UnfinishedChange => approvals::withdraw(model),
-        PaymentWarning::RefusedScans => model.send(ItemCommand::DismissScan { code: None }),
-        _ => {}
+
+    if warning == PaymentWarning::UnfinishedChange {
+        approvals::withdraw(model);
     }
     proceed(model, attempt, Some(warning));
 }
@@ -171,10 +198,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
             payment_panels::show(model, PaymentPanel::Standalone { attempt });
             return true;
         }
-        Refusal::RefusedScans { .. } => {
-            show_warning(model, PaymentWarning::RefusedScans, attempt);
-            return true;
-        }
+
         Refusal::TotalChanged { due } => {
             attempt.sale.version = model.cart().map(|cart| cart.version);
             attempt.sale.due = *due;
@@ -216,19 +240,33 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
             let message = model.localize("card-not-reversed");
             model.alert(NoticeKind::Failed, message, &capitalize(reason));
         }
-        CardResponse::Declined { reason, .. } => {
-            show_decline(model, request.operation.amount(), reason)
+        CardResponse::Declined { reason, by_issuer } => {
+            let failure = match request.operation {
+                CardOperation::Reject { .. } => CardFailure::OverOfflineLimit,
+                _ if *by_issuer => CardFailure::Declined,
+                _ => CardFailure::NotCompleted,
+            };
+            show_failure(model, failure, request.operation.amount(), reason)
         }
         CardResponse::Unknown { .. } => model.play_sound(Sound::Stop),
         CardResponse::Approved { .. } => {}
     }
 }
 
-pub(super) fn show_decline(model: &mut Model, amount: Money, reason: &str) {
+pub(super) fn show_failure(model: &mut Model, failure: CardFailure, amount: Money, reason: &str) {
+    // Trying again is a new decision, even with the same key.
+    model.last_touch = None;
     model.play_sound(Sound::Refused);
     model.notice = None;
     let reason = capitalize(reason);
-    payment_panels::show(model, PaymentPanel::Declined { amount, reason });
+    payment_panels::show(
+        model,
+        PaymentPanel::Failed {
+            failure,
+            amount,
+            reason,
+        },
+    );
 }
 
 /// Keeps the payment's state in step with a new view.
@@ -242,7 +280,7 @@ pub(super) fn handle_view(model: &mut Model) {
         Some(
             PaymentPanel::Confirm { .. }
             | PaymentPanel::Standalone { .. }
-            | PaymentPanel::Declined { .. },
+            | PaymentPanel::Failed { .. },
         ) => model.cart().is_none(),
         _ => false,
     };
@@ -258,7 +296,10 @@ pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
         let message = t!(model, "payment-amount-typed", amount = typed);
         return model.alert(NoticeKind::Refused, &message, "");
     }
-    if !has_unapplied_input(model) && take_amount(model).is_ok() {
+    // While input is still queued, what is on screen is checked when the key has its turn.
+    if (model.is_busy() && model.prompt.is_none() || !has_unapplied_input(model))
+        && take_amount(model).is_ok()
+    {
         model.queue(Job::Cash { amount });
     }
 }
@@ -352,11 +393,8 @@ pub(super) fn void_target(model: &mut Model, target: VoidTarget) {
     }
 }
 
-/// Voids the last tender, or else dismisses the last refused scan, or else voids the last discount or coupon.
+/// Voids the last tender, or else the last discount or coupon.
 pub(super) fn void_last(model: &mut Model) {
-    if !model.has_tenders() && refused_scans::dismiss_newest(model) {
-        return;
-    }
     let Some(cart) = model.cart() else {
         return model.refuse(&Refusal::NoSale);
     };

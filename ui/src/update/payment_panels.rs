@@ -2,10 +2,10 @@
 
 use model::PaymentMethod;
 
-use super::{enter, handle_action, pay, tender_form};
+use super::{handle_action, pay, tender_form};
 use crate::commands::Action;
 use crate::panel::Panel;
-use crate::payment::{MethodEntry, PaymentPanel};
+use crate::payment::{CardFailure, MethodEntry, PaymentPanel};
 use crate::state::Model;
 
 /// Shows a panel in place of any other payment panel. Text that is being typed or scanned is kept.
@@ -14,8 +14,6 @@ pub(super) fn show(model: &mut Model, panel: PaymentPanel) {
     let typing = model.entry.take();
     model.open_panel(Panel::Payment(panel));
     model.entry.push(&typing);
-    // The panel may replace another one, so a touch that was aimed at that one must not count.
-    model.panel_shown_ms = model.clock_ms;
 }
 
 pub(super) fn close(model: &mut Model) {
@@ -42,16 +40,13 @@ pub(super) fn start_method(model: &mut Model, action: Action) {
     let amount = model.listed_amount();
     let number = String::new();
     match action {
-        Action::Points => pay::request(model, Some(PaymentMethod::Points), amount),
-        Action::Account => pay::request(model, Some(PaymentMethod::Account), amount),
+        Action::Points => tender_form::open(model, PaymentMethod::Points, amount),
+        Action::Account => tender_form::open(model, PaymentMethod::Account, amount),
         Action::Ebt => tender_form::open(model, PaymentMethod::Ebt, amount),
         Action::GiftCard => tender_form::open(model, PaymentMethod::GiftCard { number }, amount),
         Action::Voucher => tender_form::open(model, PaymentMethod::Voucher { number }, amount),
         Action::Check => tender_form::open(model, PaymentMethod::Check { number }, amount),
-        // The lane assigns the number of a new store credit.
-        Action::StoreCredit if model.is_refund() => {
-            pay::request(model, Some(PaymentMethod::StoreCredit { number }), amount);
-        }
+
         Action::ForeignCash => {
             let rates = model
                 .view
@@ -72,7 +67,7 @@ fn choose(model: &mut Model, entry: MethodEntry, amount: Option<String>) {
     match entry {
         MethodEntry::Do(action) => handle_action(model, action),
         MethodEntry::Custom(name) => {
-            pay::request(model, Some(PaymentMethod::Custom { name }), amount)
+            tender_form::open(model, PaymentMethod::Custom { name }, amount)
         }
         MethodEntry::Foreign(currency) => {
             let currency = currency.to_string();
@@ -89,41 +84,16 @@ pub(super) fn pick(model: &mut Model, panel: PaymentPanel, place: usize) {
                 choose(model, entry, amount);
             }
         }
-        (PaymentPanel::Confirm { warning, attempt }, 0) => pay::confirm(model, warning, attempt),
-        (PaymentPanel::Standalone { attempt }, 0) => pay::proceed(model, attempt, None),
-        (PaymentPanel::Standalone { attempt }, 1) => pay::show_decline(model, attempt.money(), ""),
+        (PaymentPanel::Standalone { attempt }, 1) => {
+            pay::show_failure(model, CardFailure::Declined, attempt.money(), "")
+        }
         _ => {}
     }
 }
 
-/// Handles Enter.
-pub(super) fn submit(model: &mut Model, panel: PaymentPanel) {
-    let text = model.entry.text().trim().to_owned();
-    let number = text.parse::<usize>();
-    match (panel, number) {
-        (PaymentPanel::Methods { .. }, _) if text.is_empty() => {}
-        // Nobody has chosen cash, and the number may be an item's.
-        (PaymentPanel::Declined { .. }, _) if model.typed_amount().is_some() => {
-            model.entry.clear();
-            model.warn("payment-choose-method");
-        }
-        (PaymentPanel::Declined { .. }, _) => {
-            close(model);
-            enter::submit(model);
-        }
-        (panel, _) if text.is_empty() => pick(model, panel, 0),
-        (panel @ PaymentPanel::Methods { .. }, Ok(number @ 1..=99))
-        | (panel @ PaymentPanel::Standalone { .. }, Ok(number @ 2)) => {
-            model.entry.clear();
-            pick(model, panel, number - 1);
-        }
-        (PaymentPanel::Standalone { .. }, _) => {
-            model.entry.clear();
-            model.warn("not-answered");
-        }
-        _ => {
-            close(model);
-            enter::submit_item(model);
-        }
+/// Records the payment that the standalone terminal has approved.
+pub(super) fn approve_standalone(model: &mut Model) {
+    if let Some(PaymentPanel::Standalone { attempt }) = model.payment_panel().cloned() {
+        pay::proceed(model, attempt, None);
     }
 }

@@ -6,15 +6,17 @@
 
 use itertools::Itertools;
 use model::{
-    CartCommand, Command, DocumentKind, DrawerCommand, LineCommand, PricingCommand, Refusal,
+    CartCommand, Command, DocumentKind, DrawerCommand, Line, LineCommand, PricingCommand, Refusal,
     ReturnCommand, SessionCommand, TenderCommand, TenderKind,
 };
 
-use super::{actions, approvals, open_sheet};
+use money::Quantity;
+
+use super::{approvals, open_sheet};
 use crate::commands::{Action, command_info};
 use crate::message::Effect;
 use crate::sheet::{FieldValues, PageBlock, SheetField, Tone};
-use crate::sheets::form::{FormSheet, REASON, reason, reason_field};
+use crate::sheets::form::{FormSheet, REASON, SUBMIT, amount_label, reason, reason_field};
 use crate::state::Model;
 
 /// The id of a question's field, unless that is a reason.
@@ -135,6 +137,7 @@ pub(super) fn ask_for(model: &mut Model, action: Action) {
             one_field(title, amount("prompt-starting-cash").required(), |float| {
                 DrawerCommand::OpenDrawer { float }
             })
+            .commits(amount_label(title, ANSWER))
         }
         Action::AssignDrawer => {
             let field = SheetField::digits(ANSWER, model.localize("prompt-cashier"));
@@ -149,10 +152,18 @@ pub(super) fn ask_for(model: &mut Model, action: Action) {
         }
         Action::CashDrop => one_field(title, amount("prompt-amount").required(), |amount| {
             DrawerCommand::CashDrop { amount, kind: None }
-        }),
+        })
+        .commits(amount_label(title, ANSWER)),
         Action::PayAccount => one_field(title, amount("payment-amount-optional"), |amount| {
             let amount = filled(amount);
             TenderCommand::PayAccount { amount }
+        })
+        .commits(move |model, values| {
+            let owed = model
+                .customer
+                .as_ref()
+                .map(|customer| format!("{title} {}", model.format_total(customer.owed)));
+            amount_label(title, ANSWER)(model, values).or(owed)
         }),
         Action::PriceForTender => {
             let kinds = TenderKind::QUOTED;
@@ -198,17 +209,41 @@ fn tax_form(model: &Model, line: u32) -> FormSheet {
         .value(REASON, GENERAL_REASONS[0])
 }
 
-pub(super) fn ask_quantity(model: &mut Model, line: u32) {
-    let answer = move |model: &mut Model, values: &FieldValues| {
-        let quantity = values.number(ANSWER).unwrap_or_default();
-        actions::set_quantity(model, line, quantity, Action::Submit);
-    };
+/// Returns the label of a key that changes a row's quantity.
+pub(super) fn quantity_label(model: &Model, line: &Line, quantity: &str) -> String {
+    match Quantity::parse(quantity, line.quantity.unit()) {
+        Ok(quantity) => model.sell_label(line.product_name(), quantity, line.selling_price()),
+        Err(_) => t!(
+            model,
+            "commit-quantity",
+            count = model.locale().format_decimal(quantity)
+        ),
+    }
+}
+
+pub(super) fn ask_quantity(model: &mut Model, row: Line) {
+    let line = row.number;
     let title = model.localize("action-quantity");
-    let form = FormSheet::question(title, answer).about(model, Some(line));
-    ask(
-        model,
-        form.last(SheetField::number(ANSWER, title).required()),
-    );
+    let field = SheetField::number(ANSWER, title).required();
+    let set = move |model: &mut Model, values: &FieldValues| {
+        let quantity = values.number(ANSWER).unwrap_or_default();
+        model.send(LineCommand::SetQuantity {
+            line,
+            quantity,
+            reason: None,
+        });
+    };
+    let button = move |model: &Model, values: &FieldValues| {
+        let quantity = values.number(ANSWER);
+        let label = quantity
+            .as_ref()
+            .map(|quantity| quantity_label(model, &row, quantity));
+        let doubt = quantity.and_then(|quantity| model.quantity_doubt(&quantity));
+        model.commit_button(SUBMIT, label).doubt(doubt)
+    };
+
+    let form = FormSheet::question(title, set).about(model, Some(line));
+    ask(model, form.block(field).commits_with(button));
 }
 
 pub(super) fn ask_quantity_reason(model: &mut Model, line: u32, quantity: String) {

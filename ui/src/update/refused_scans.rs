@@ -1,12 +1,13 @@
 //! Records and dismisses refused scans. The lane keeps them with the cart.
 
-use api::{LaneProblem, Query, QueryReply, Update};
+use api::{LaneProblem, QueryReply, Update};
 use catalog::{TenderKind, is_product_code};
 use model::{BearerCode, ItemCommand, PaymentMethod, ReceiptCode, Refusal, RefusedScan};
 
-use super::{capitalize, discard_line_actions, enter, lists, tender_form};
+use super::{browse, capitalize, discard_line_actions, lookups, tender_form};
 use crate::input::is_own_code;
 use crate::message::Sound;
+use crate::pending::Lookup;
 use crate::state::Model;
 
 /// Replaces a refusal's text if it repeats input that the lane did not recognize, which may be a PIN.
@@ -38,26 +39,13 @@ pub(super) fn without_unrecognized_text(model: &Model, mut update: Update) -> Up
     update
 }
 
-/// Handles a scan whose refusal is final. A store credit or gift card is offered as a tender instead, and a name
-/// sells the item that a search finds first.
-pub(super) fn handle(
-    model: &mut Model,
-    code: &str,
-    quantity: &Option<String>,
-    refusal: &Refusal,
-    message: &str,
-    hint: &str,
-) {
+/// Handles a scan whose refusal is final.  A store credit or gift card is offered as a tender instead.
+pub(super) fn handle(model: &mut Model, code: &str, refusal: &Refusal, message: &str, hint: &str) {
     model.notice = None;
     let is_unknown = matches!(refusal, Refusal::UnknownCode { .. });
     let is_no_item = is_unknown || matches!(refusal, Refusal::BadCode { .. });
     let may_be_tender = is_no_item || matches!(refusal, Refusal::Paying { .. });
-    model.name_match.take_if(|(typed, _)| typed != code);
-    let is_word = code.contains(char::is_alphabetic) && !is_own_code(code);
-    let is_name = is_no_item && (is_word || model.name_match.is_some());
-    if !is_name {
-        discard_line_actions(model);
-    }
+    discard_line_actions(model);
 
     let label = BearerCode::from(code).store_credit_label();
     if may_be_tender && ReceiptCode::from_store_credit(&label).is_some() {
@@ -69,7 +57,7 @@ pub(super) fn handle(
         code: code.to_owned(),
         reason: match refusal {
             Refusal::Paying { .. } => model.localize("refused-scan-after-payment").to_owned(),
-            Refusal::TakenOver { .. } => t!(model, "refused-scan-taken-over", count = 1_usize),
+            Refusal::TakenOver { .. } => model.localize("refused-scan-taken-over").to_owned(),
             _ => format!("{} {hint}", capitalize(message)),
         },
         is_unknown,
@@ -79,16 +67,11 @@ pub(super) fn handle(
         .view
         .as_ref()
         .is_some_and(|view| view.tenders.accepts(&TenderKind::GiftCard));
-    let text = code.to_owned();
-    let query = if is_name {
-        model.name_quantity.clone_from(quantity);
-        Query::Products { text }
-    } else if may_be_tender && takes_gift_cards && (model.is_paying() || may_be_gift_card(code)) {
-        Query::GiftCard { number: text }
+    if may_be_tender && takes_gift_cards && (model.is_paying() || may_be_gift_card(code)) {
+        lookups::start(model, Lookup::GiftCard(scan));
     } else {
-        return record(model, scan);
-    };
-    model.payment.gift_card_lookup = Some((model.send_query(query), scan));
+        list(model, scan);
+    }
 }
 
 /// Returns whether to look a code up before payment has begun. A miss counts as a guess, and may wait for head
@@ -98,28 +81,19 @@ fn may_be_gift_card(code: &str) -> bool {
     is_own_code(code) && (is_in_store || !is_product_code(code))
 }
 
-/// Handles the reply to the lookup of a gift card or a name. Later input waits for it.
-pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LaneProblem>) {
-    let Some((_, scan)) = model.payment.gift_card_lookup.take() else {
-        return;
-    };
-
-    let selected = model.name_match.take().map_or(0, |(_, index)| index);
+/// Handles the reply to the lookup of a gift card.
+pub(super) fn finish_lookup(
+    model: &mut Model,
+    scan: RefusedScan,
+    reply: &Result<QueryReply, LaneProblem>,
+) {
     match reply {
-        Ok(QueryReply::Products(ref found)) if let Some(item) = found.get(selected) => {
-            let quantity = model.name_quantity.take();
-            match item.variants.clone() {
-                Some(choice) => {
-                    lists::open_variants(model, item.description.clone(), choice, quantity)
-                }
-                None => {
-                    let sell = enter::sell(item.code.clone(), quantity);
-                    model.queue_at_front(sell, model.input_seq);
-                }
-            }
-        }
-        Ok(QueryReply::GiftCard(balance)) if model.lines().is_empty() || balance.is_zero() => {
+        // Nothing may open over a question.
+        Ok(QueryReply::GiftCard(balance))
+            if model.lines().is_empty() || balance.is_zero() || model.prompt.is_some() =>
+        {
             let card = BearerCode::from(scan.code).to_string();
+            model.hold_notice();
             model.show_info(
                 &t!(
                     model,
@@ -131,6 +105,7 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
             );
         }
         Ok(QueryReply::GiftCard(_)) => {
+            browse::abandon_variant(model);
             tender_form::open(model, PaymentMethod::GiftCard { number: scan.code }, None);
             model.play_sound(Sound::Prompt);
         }
@@ -141,24 +116,36 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
         }) => {
             // The code may be a valid gift card, or an item.
             let reason = format!("{message} {}", scan.reason);
-            record(model, RefusedScan { reason, ..scan });
+            list(model, RefusedScan { reason, ..scan });
         }
-        _ => record(model, scan),
+        _ => list(model, scan),
     }
 }
 
-/// Records the scan ahead of any payment that was entered after it. The lane decides whether its text may be kept.
+/// Records the scan ahead of any payment that was entered after it, and drops the keys that were meant for its line.
 pub(super) fn record(model: &mut Model, scan: RefusedScan) {
     discard_line_actions(model);
+    list(model, scan);
+}
+
+pub(super) fn record_with_reason(model: &mut Model, code: String, reason_id: &'static str) {
+    let reason = model.localize(reason_id).to_owned();
+    record(
+        model,
+        RefusedScan {
+            code,
+            reason,
+            is_unknown: false,
+            lacks_variant: false,
+        },
+    );
+}
+
+/// Adds a scan to the sale's list. The lane decides whether its text may be kept.
+fn list(model: &mut Model, scan: RefusedScan) {
     model.play_sound(Sound::Refused);
     model.payment.refused_page = 0;
     model.queue_at_front(ItemCommand::RecordRefusedScan { scan }, model.input_seq);
-}
-
-/// Returns whether the reply to this request belongs to [`finish_lookup`].
-pub(super) fn awaits(model: &Model, request: api::RequestId) -> bool {
-    let lookup = model.payment.gift_card_lookup.as_ref();
-    lookup.is_some_and(|(ticket, _)| *ticket == request)
 }
 
 pub(super) fn dismiss(model: &mut Model, code: String) {

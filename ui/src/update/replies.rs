@@ -8,7 +8,7 @@ use catalog::{CustomerField, RecordId};
 use itertools::Itertools;
 use model::{CartCommand, Command, PriceCheck};
 
-use super::{enter, lists};
+use super::{browse, enter, lists, lookups, values};
 use crate::commands::Action;
 use crate::numbers::format_amount;
 use crate::panel::{ListKind, ListPanel, ListRow, Panel, RowAction};
@@ -20,9 +20,16 @@ pub(super) fn apply_reply(
     ticket: RequestId,
     reply: Result<QueryReply, LaneProblem>,
 ) {
-    if super::sign_in::handle_reply(model, ticket, &reply) {
+    let handlers = [
+        super::sign_in::handle_reply,
+        lookups::handle_reply,
+        values::handle_reply,
+        browse::handle_reply,
+    ];
+    if handlers.iter().any(|handle| handle(model, ticket, &reply)) {
         return;
     }
+
     let is_awaited = model
         .awaited_reply
         .take_if(|awaited| *awaited == ticket)
@@ -44,10 +51,7 @@ pub(super) fn apply_reply(
                 model.show_problem(&problem);
             }
         }
-        Ok(QueryReply::Products(found) | QueryReply::Variants(found)) => {
-            fill_list(model, ticket, found, item_row)
-        }
-        Ok(QueryReply::Tiles(tiles)) => model.tiles = tiles,
+        Ok(QueryReply::Products(found)) => fill_list(model, ticket, found, item_row),
         Ok(QueryReply::Customers(found)) => fill_list(model, ticket, found, customer_row),
         Ok(QueryReply::SuspendedSales(found) | QueryReply::OpenSales(found))
             if found.is_empty() =>
@@ -71,7 +75,8 @@ pub(super) fn apply_reply(
             });
         }
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),
-        Ok(QueryReply::Receipt(found)) if is_awaited => super::returns::open(model, *found),
+        // Receipts that were scanned in a row all open, one on top of the other.
+        Ok(QueryReply::Receipt(found)) => super::returns::open(model, *found),
         Ok(QueryReply::Price(check)) if is_awaited => show_price_check(model, &check),
         Ok(QueryReply::Print(_) | QueryReply::PrintReport(_)) => {
             model.show_info(model.localize("notice-printing"), "notice-printing-hint")
@@ -132,7 +137,7 @@ fn fill_list<T>(
         if let Some(Panel::List(list)) = model.panels.last_mut()
             && std::mem::take(&mut list.picks_first)
         {
-            enter::submit_to_item_search(model);
+            enter::submit(model);
         }
     }
 }
@@ -146,17 +151,13 @@ fn plain_row(title: impl ToString, amount: String) -> ListRow {
 }
 
 fn item_row(model: &Model, item: ItemMatch) -> ListRow {
-    let stock = item.stock_milli.map(|milli| {
-        let count = model.locale().format_decimal(model::format_milli(milli));
-        format!("{}: {count}", model.localize("stock-on-hand"))
-    });
     ListRow {
-        action: match item.variants {
-            Some(choice) => RowAction::Variants(item.description.clone(), choice),
+        action: match item.product {
+            Some(product) => RowAction::Variants(item.code, product),
             None => RowAction::Sell(item.code),
         },
         title: item.description,
-        detail: stock.unwrap_or(item.department),
+        detail: item.department,
         amount: api::format_unit_price(item.unit_price, item.unit, model.locale()),
     }
 }
@@ -198,11 +199,9 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
         }),
     };
     let time = model.locale().format_time(found.opened_at);
-    let shows_ticket = found.customer_name.is_some() && !found.ticket.is_empty();
-    let first_item = match found.open_at {
-        Some(_) => None,
-        None => found.first_item.as_deref(),
-    };
+    let shows_ticket = !found.ticket.is_empty();
+    let is_named = found.open_at.is_none() && found.customer_name.is_some();
+    let first_item = found.first_item.as_deref().filter(|_| is_named);
     let parts = [
         shows_ticket.then_some(found.ticket.as_str()),
         kind,
@@ -223,7 +222,10 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
         };
     }
     ListRow {
-        title: found.customer_name.unwrap_or_else(|| found.ticket.clone()),
+        title: found
+            .customer_name
+            .or(found.first_item.clone())
+            .unwrap_or_else(|| found.ticket.clone()),
         detail: parts.join(" · "),
         amount: total,
         action: RowAction::Send(

@@ -3,12 +3,16 @@
 //! Invariant: a line that is shown as selected is either in the cart, or blocks the payment keys. It goes into the
 //! cart at once, unless the cashier needs an approval, which is then asked for once for all lines.
 
-use api::ReceiptLookup;
+use api::{Query, ReceiptLookup};
 use catalog::Permission;
-use model::{LineCommand, ReturnCommand, ReturnedLine};
+use model::{Command, LineCommand, ReturnCommand, ReturnedLine};
 
+use super::{lookups, refused_scans};
+use crate::commands::Action;
 use crate::panel::{Panel, ReturnSelection};
-use crate::state::Model;
+use crate::pending::Lookup;
+use crate::sheets::corrections;
+use crate::state::{Job, Model, scan_command};
 
 /// The message ids of the reasons for a return, and whether the item goes back into stock.
 const REASONS: [(&str, bool); 4] = [
@@ -30,20 +34,95 @@ fn selection(model: &mut Model) -> Option<&mut ReturnSelection> {
     }
 }
 
-/// Shows a receipt. Between sales, it may be wanted only for printing or voiding, so nothing is selected.
+/// Shows a receipt. It may be wanted only for printing or voiding, so nothing is returned from it yet.
 pub(super) fn open(model: &mut Model, found: ReceiptLookup) {
-    model.panels.clear();
-    let lines_before = model.cart().map_or(0, |cart| cart.lines.len());
-    let of = ReturnSelection::new(found, lines_before);
-    let only = of
-        .only_unit()
-        .filter(|place| of.selected_milli(model, *place) == 0);
-    model.open_panel(Panel::Receipt(Box::new(of)));
+    super::browse::abandon_variant(model);
+    let is_other_receipt = |panel: &Panel| matches!(panel, Panel::Receipt(of) if of.found.name != found.name && !of.is_returning);
+    model.panels.retain(is_other_receipt);
 
-    if model.has_sale()
-        && let Some(place) = only
+    let lines_before = model.cart().map_or(0, |cart| cart.lines.len());
+    model.open_panel(Panel::Receipt(Box::new(ReturnSelection::new(
+        found,
+        lines_before,
+    ))));
+}
+
+/// Starts a return from the receipt on screen. If only one unit can come back, it is selected.
+pub(super) fn begin(model: &mut Model) {
+    let Some(of) = selection(model).filter(|of| !of.is_returning) else {
+        return;
+    };
+    of.is_returning = true;
+
+    let of = of.clone();
+    if let Some(place) = of
+        .only_unit()
+        .filter(|place| of.selected_milli(model, *place) == 0)
     {
         pick(model, place);
+    }
+}
+
+/// Opens the form that refunds an amount for the receipt on screen, or that corrects its payment type.
+pub(super) fn open_correction(model: &mut Model, action: Action) {
+    let Some(of) = selection(model).cloned() else {
+        return model.inform("notice-open-receipt");
+    };
+
+    let form = if action == Action::RefundAmount {
+        corrections::refund_form(model, &of)
+    } else {
+        corrections::tender_form(model, &of.found)
+    };
+    match form {
+        Ok(form) => super::open_sheet(model, form),
+        Err(message_id) => model.warn(message_id),
+    }
+}
+
+/// Handles a code that was scanned during a return. The lane tells which lines of the receipt it belongs to.
+pub(super) fn scan(model: &mut Model, code: String) {
+    if model::is_receipt_or_ticket(&code) {
+        model.panels.clear();
+        return model.send(scan_command(code));
+    }
+    lookups::start(model, Lookup::ReturnedItem(code));
+}
+
+pub(super) fn matching_query(model: &Model, code: &str) -> Query {
+    let receipt = model.current_receipt().into_iter();
+    let lines = receipt
+        .flat_map(|receipt| receipt.sold_lines())
+        .map(|(line, _)| line.clone());
+    Query::MatchLines {
+        code: code.to_owned(),
+        lines: lines.collect(),
+    }
+}
+
+/// Returns a scanned item, which is on these `lines` of the receipt. Once something has come back, an item that is not
+/// on the receipt is the new item of an exchange.
+pub(super) fn take_scanned(model: &mut Model, code: String, lines: &[u32]) {
+    let Some(of) = selection(model).cloned() else {
+        return refused_scans::record_with_reason(model, code, "refused-scan-not-returned");
+    };
+
+    let mut rows = lines
+        .iter()
+        .filter_map(|line| of.rows.iter().position(|row| row.numbers.contains(line)));
+    let has_returns = !of.pending.is_empty()
+        || !of.lines_in_sale(model).is_empty()
+        || model
+            .in_flight
+            .iter()
+            .any(|sent| matches!(sent.command, Command::Return(_)));
+    match rows.find(|place| of.selected_milli(model, *place) < of.returnable_milli(*place)) {
+        Some(place) => pick(model, place),
+        None if lines.is_empty() && has_returns => {
+            finish_now(model, of.reason);
+            model.send(scan_command(code));
+        }
+        None => refused_scans::record_with_reason(model, code, "notice-not-on-receipt"),
     }
 }
 
@@ -64,6 +143,7 @@ pub(super) fn pick(model: &mut Model, place: usize) {
         return;
     };
     of.selected = place;
+    of.is_returning = true;
     let Some((source, rest)) = next else {
         of.pending.retain(|line, _| !row.numbers.contains(line));
         for (line, ..) in in_sale {
@@ -108,8 +188,29 @@ fn apply(model: &mut Model) {
     model.send(command);
 }
 
+pub(super) fn finish_with_highlighted_reason(model: &mut Model) {
+    if let Some(reason) = selection(model).map(|of| of.reason) {
+        finish(model, reason);
+    }
+}
+
 /// Gives the lines that were selected here the reason with this index, and closes the receipt.
 pub(super) fn finish(model: &mut Model, reason: usize) {
+    if model.lookups.is_empty() {
+        return finish_now(model, reason);
+    }
+
+    // An item that was just scanned is not selected yet.
+    if let Some(of) = selection(model) {
+        of.reason = reason;
+    }
+    model.queue(Job::Press {
+        action: Action::Submit,
+        typed: String::new(),
+    });
+}
+
+fn finish_now(model: &mut Model, reason: usize) {
     let Some(Panel::Receipt(of)) = model.panels.last() else {
         return;
     };

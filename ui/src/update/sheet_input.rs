@@ -1,11 +1,12 @@
 //! Handles keys and touches on the topmost sheet: focus, text editing, validation and scans.
 
-use super::sheets::{close_top, deliver_to_top, open_boxed};
-use super::{actions, enter};
+use super::sheets::{close_beside_sale, close_top, deliver_to_top, open_boxed};
+use super::{actions, enter, lookups, values};
 use crate::commands::{Action, ScreenState, command_info};
 use crate::entry::{ENTRY_CHARS_MAX, EntryText, is_barcode};
 use crate::input::{Input, OWN_CODE_CHARS_MIN, is_label};
 use crate::message::Sound;
+use crate::pending::{Check, Lookup, may_be_code};
 use crate::sheet::{
     BackBehavior, ButtonEmphasis, DISCARD, KEEP_EDITING, OpenSheet, Page, PageControl, SheetButton,
     SheetEvent, SheetField, SheetFieldKind, SheetInput, SheetState, TypedRun,
@@ -64,7 +65,9 @@ pub(super) fn handle_touch(model: &mut Model, input: SheetInput) {
             focus(model, &field);
             change_value(model, &field, value);
             let field = page.find(&field).and_then(PageControl::field);
-            if let Some(field) = field.filter(|it| page.is_beside_sale || it.submits.is_some()) {
+            if let Some(field) = field.filter(|it| {
+                it.submits.is_some() || (page.is_beside_sale && page.commit_button().is_none())
+            }) {
                 leave_field(model, &page, field, false);
             }
         }
@@ -94,8 +97,12 @@ fn activate(model: &mut Model, page: &Page, control: PageControl<'_>) {
                 ButtonEmphasis::Primary | ButtonEmphasis::Danger
             );
             if !is_checked || validate(model, page.fields()) {
-                focus(model, id);
-                press(model, id);
+                if button.is_commit() {
+                    commit(model, page, button);
+                } else {
+                    focus(model, id);
+                    press(model, id);
+                }
             }
         }
         PageControl::Row(_) => {
@@ -123,6 +130,31 @@ fn activate(model: &mut Model, page: &Page, control: PageControl<'_>) {
     }
 }
 
+/// Presses a button that commits the page's values. Beside the sale, the number that was typed last may have been meant
+/// as an item's code.
+fn commit(model: &mut Model, page: &Page, button: &SheetButton) {
+    let number = typed_number(model, page).filter(|_| page.is_beside_sale);
+    let check = Check::new(
+        button.label.clone(),
+        button.doubt.clone(),
+        &number.unwrap_or_default(),
+    );
+    values::checked(model, check, |model| press(model, &button.id));
+}
+
+/// Returns the text of the focused number field, or else of the first one that is filled in.
+fn typed_number(model: &Model, page: &Page) -> Option<String> {
+    let open = model.sheet()?;
+    let fields = focused(model, page)
+        .and_then(PageControl::field)
+        .into_iter()
+        .chain(page.fields());
+    let mut numbers = fields
+        .filter(|field| field.kind.is_numeric())
+        .map(|field| open.values().string(&field.id));
+    numbers.find(|text| !text.is_empty())
+}
+
 fn press(model: &mut Model, id: &str) {
     model.notice = None;
     deliver_to_top(model, SheetEvent::Pressed(id));
@@ -133,7 +165,6 @@ fn answer_discard(model: &mut Model, id: &str) {
         state.is_confirming_discard = false;
         state.focus = None;
     });
-    model.panel_shown_ms = model.clock_ms;
     if id == DISCARD {
         model.notice = None;
         close_top(model);
@@ -355,6 +386,8 @@ fn handle_shortcut(model: &mut Model, page: &Page, action: Action) {
     }
     let is_signed_in = model.sheet_user().is_some();
     match action {
+        // These keys may be the second half of a double press.
+        Action::Commit | Action::Yes => {}
         Action::Fullscreen | Action::Help | Action::ShutDown => {
             actions::perform_action(model, action)
         }
@@ -371,6 +404,9 @@ fn handle_enter(model: &mut Model, page: &Page, typed: Option<TypedRun>) {
     let Some(run) = typed else {
         return match (field, control) {
             (Some(field), _) => leave_field(model, page, field, false),
+            (None, Some(PageControl::Button(button))) if button.is_commit() => {
+                values::explain_commit(model)
+            }
             (None, Some(control)) => activate(model, page, control),
             (None, None) => {}
         };
@@ -460,7 +496,7 @@ fn handle_scan(model: &mut Model, page: &Page, input: Input) {
                 .map(|open| open.values().clone())
                 .unwrap_or_default();
             let taken = page.fields().map(|field| values.text(&field.id));
-            close_top(model);
+            close_beside_sale(model);
             for code in taken
                 .filter(|text| catalog::is_product_code(text))
                 .chain([code.as_str()])
@@ -491,6 +527,19 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
     if !validate(model, std::iter::once(field)) {
         return;
     }
+    // Enter never commits a number, but it may have ended an item's code.
+    let text = model
+        .sheet()
+        .map(|open| open.values().string(&field.id))
+        .unwrap_or_default();
+    if page.is_beside_sale
+        && field.kind.is_numeric()
+        && may_be_code(&text)
+        && !lookups::is_pending(model, &text)
+    {
+        lookups::start(model, Lookup::Code(text));
+    }
+
     let before = position(model);
     deliver_to_top(model, SheetEvent::Entered(&field.id));
     if position(model) != before || field.kind == SheetFieldKind::Search {
@@ -507,6 +556,7 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
         if let Some(button) = page
             .find(id)
             .or(is_choice.then_some(PageControl::Button(&unlisted)))
+            && !button.button().is_some_and(SheetButton::is_commit)
         {
             return activate(model, &page, button);
         }

@@ -47,7 +47,6 @@ pub(super) fn close_beside_sale(model: &mut Model) {
 /// Closes the topmost sheet.
 pub(super) fn close_top(model: &mut Model) {
     model.sheets.pop();
-    model.panel_shown_ms = model.clock_ms;
     deliver_to_top(model, SheetEvent::Resumed);
 }
 
@@ -103,7 +102,6 @@ fn reset_focus_on_new_page(model: &mut Model, serial: u64, requests: &[SheetRequ
             state.focus = None;
             state.caret = None;
         }
-        model.panel_shown_ms = model.clock_ms;
     }
 }
 
@@ -148,7 +146,6 @@ fn perform(model: &mut Model, serial: u64, request: SheetRequest) {
         },
         SheetRequest::CloseAll => {
             model.sheets.clear();
-            model.panel_shown_ms = model.clock_ms;
         }
         SheetRequest::Fill(field, value) => super::sheet_input::change_value(model, &field, value),
         SheetRequest::KeepFocus => {}
@@ -275,25 +272,25 @@ fn assign_owners(model: &mut Model) {
     }
 }
 
-/// Runs after every message. Fires timers, and stops waiting for responses that can no longer arrive.
-pub(super) fn settle(model: &mut Model) {
-    if model.sheets.is_empty() {
-        return;
-    }
-    assign_owners(model);
-    let is_idle = model.in_flight.is_none()
-        && model.outbox.is_empty()
-        && model.pending_approval.is_none()
-        && !is_covered(model);
+pub(super) fn fire_timers(model: &mut Model) {
     let now_ms = model.clock_ms;
     let expired = serials(model, |s| s.timer_at_ms.is_some_and(|at| at <= now_ms));
     for open in &mut model.sheets {
         open.state.timer_at_ms.take_if(|at| *at <= now_ms);
     }
-    if is_idle && let Some(top) = model.sheets.last_mut() {
-        top.state.commands.clear();
-    }
+
     for serial in expired {
         deliver(model, serial, SheetEvent::Timer);
+    }
+}
+
+/// Stops waiting for responses that can no longer arrive, because the cashier has abandoned an approval or a prompt.
+pub(super) fn stop_waiting_if_idle(model: &mut Model) {
+    let is_idle = model.in_flight.is_none()
+        && model.outbox.is_empty()
+        && model.pending_approval.is_none()
+        && !is_covered(model);
+    if is_idle && let Some(top) = model.sheets.last_mut() {
+        top.state.commands.clear();
     }
 }

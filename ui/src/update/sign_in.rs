@@ -204,7 +204,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         model.close_panels();
         model.staff.reset_choice();
         model.notice = None;
-        model.confirm = None;
+        model.prompt.take_if(|prompt| !prompt.command.may_wait());
         model.pending_approval = None;
         model
             .outbox

@@ -4,7 +4,8 @@ use api::QueryReply;
 use model::PaymentMethod;
 use money::Money;
 
-use super::{open_sheet, pay};
+use super::pay;
+use super::sheets::open_boxed;
 use crate::payment::{balance_query, missing_number};
 use crate::sheet::{
     FieldValues, Figure, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField,
@@ -26,16 +27,14 @@ struct TenderSheet {
 }
 
 pub(super) fn open(model: &mut Model, with: PaymentMethod, amount: Option<String>) {
-    // Enter pays here, so a repeat of the press that led to this form must not count.
-    model.guard_last_press();
-
-    open_sheet(
+    // Cards that were scanned in a row each get their turn.
+    open_boxed(
         model,
-        TenderSheet {
+        Box::new(TenderSheet {
             with,
             amount,
             balance: None,
-        },
+        }),
     );
 }
 
@@ -60,6 +59,37 @@ impl TenderSheet {
             .amount_covering(due)
     }
 
+    /// Returns what the form's key will do. Without an amount, the lane takes as much as the tender allows.
+    fn label(&self, model: &Model, values: &FieldValues) -> Option<String> {
+        let due = self.due(model)?;
+        let entered = values.money(AMOUNT, due.currency(), model.locale());
+        let mut with = self.method(values);
+        let (amount, is_known) = match (entered, self.balance, &with) {
+            (Some(amount), ..) => (amount, true),
+            _ if model.is_refund() => (model.refundable_with(&with.kind()).unwrap_or(due), true),
+            (None, Some(balance), _) => (if balance < due { balance } else { due }, true),
+            (
+                None,
+                None,
+                PaymentMethod::Account | PaymentMethod::Check { .. } | PaymentMethod::Custom { .. },
+            ) => (due, true),
+            (None, None, _) => (due, false),
+        };
+
+        let mut tender = with.kind().localize(model.locale()).to_owned();
+        if let PaymentMethod::GiftCard { number } = &mut with
+            && !number.is_empty()
+        {
+            tender = model::BearerCode::from(std::mem::take(number)).to_string();
+        }
+        let id = match (model.is_refund(), is_known) {
+            (true, _) => "commit-refund",
+            (false, true) => "commit-tender",
+            (false, false) => "commit-tender-up-to",
+        };
+        Some(t!(model, id, amount = amount, tender = tender))
+    }
+
     fn request_balance(&self, cx: &mut SheetContext<'_>) {
         if let Some(query) = balance_query(self.method(cx.values())) {
             cx.query(NUMBER, query);
@@ -68,7 +98,7 @@ impl TenderSheet {
 }
 
 impl Sheet for TenderSheet {
-    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+    fn page(&self, model: &Model, values: &FieldValues) -> Page {
         let text = |id| model.localize(id);
         let due = self.due(model);
 
@@ -80,7 +110,10 @@ impl Sheet for TenderSheet {
             .into_iter()
             .filter_map(|(id, amount)| Some(Figure::new(text(id), model.format_total(amount?))));
 
+        // The lane assigns the number of a new store credit.
+        let is_issued = model.is_refund() && matches!(self.with, PaymentMethod::StoreCredit { .. });
         let number = missing_number(&mut self.with.clone())
+            .filter(|_| !is_issued)
             .map(|(_, label)| SheetField::text(NUMBER, text(label)).required());
         let mut amount = match self.with.foreign_currency() {
             Some(_) => SheetField::amount(AMOUNT, text("payment-foreign-amount")).required(),
@@ -92,8 +125,8 @@ impl Sheet for TenderSheet {
             .beside_sale()
             .block(PageBlock::Facts(facts.collect()))
             .blocks(number)
-            .block(amount.submits(SUBMIT))
-            .button(model.button(SUBMIT, "prompt-confirm").primary())
+            .block(amount)
+            .button(model.commit_button(SUBMIT, self.label(model, values)))
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
@@ -119,6 +152,7 @@ impl Sheet for TenderSheet {
                     cx.model,
                     Some(with),
                     amount.map(|amount| amount.to_string()),
+                    "",
                 );
                 cx.close();
             }

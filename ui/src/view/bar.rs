@@ -50,6 +50,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
             (c.palette.training, c.palette.on_training)
         }
         Tone::Error | Tone::Warning => c.wash(state.tone),
+        _ if view.offline_cards_left.is_some() => c.wash(Tone::Warning),
         _ => c.wash(Tone::Normal),
     };
     c.fill_rect(layout.bar, 0.0, fill);
@@ -193,7 +194,15 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusTex
     } else {
         &state.headline
     };
-    let detail = Some(state.detail)
+    let offline_cards = view
+        .offline_cards_left
+        .map(|left| t!(c, "state-cards-offline", left = left));
+    let (headline, offline_cards) = match offline_cards {
+        Some(text) if state.tone == Tone::Good && !c.model.is_training() => (text, None),
+        other => (headline.to_owned(), other),
+    };
+    let detail = offline_cards
+        .or(Some(state.detail))
         .filter(|detail| !detail.is_empty())
         .or_else(|| printer_warning(view))
         .or_else(|| {
@@ -207,7 +216,7 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusTex
         c,
         rect,
         Align2::LEFT_CENTER,
-        headline,
+        &headline,
         &detail.unwrap_or_default(),
         theme::small_bold(),
         color,

@@ -3,8 +3,10 @@
 
 use std::borrow::Cow;
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use catalog::{PhotoDigest, PhotoFile};
 use egui::accesskit::Live;
 use egui::text::{LayoutJob, TextWrapping};
 use egui::{
@@ -14,6 +16,8 @@ use egui::{
 use itertools::Itertools;
 use lucide_icons::Icon;
 use money::Money;
+use zune_jpeg::zune_core::colorspace::ColorSpace;
+use zune_jpeg::zune_core::options::DecoderOptions;
 
 use super::layout::left_square;
 use crate::commands::{Action, command_info};
@@ -607,6 +611,56 @@ impl<'a> Canvas<'a> {
         }
     }
 
+    /// Draws a photo in the middle of `rect`, and returns whether it could. One that is missing is requested.
+    pub fn draw_photo(&mut self, rect: Rect, digest: PhotoDigest) -> bool {
+        let Some(file) = self.model.photos.get(&digest) else {
+            self.out.push(Message::NeedsPhoto(digest));
+            return false;
+        };
+        let Some(texture) = file
+            .as_ref()
+            .and_then(|file| self.photo_texture(digest, file))
+        else {
+            return false;
+        };
+
+        let size = texture.resolution_vec2();
+        let place = Rect::from_center_size(rect.center(), size * (rect.size() / size).min_elem());
+        let whole = Rect::from_min_max(pos2(0.0, 0.0), pos2(1.0, 1.0));
+        self.ui
+            .painter()
+            .image(texture.id(), place, whole, Color32::WHITE);
+        true
+    }
+
+    /// Returns the texture for a photo, decoding it on first use. It lasts as long as the model keeps the photo.
+    fn photo_texture(&self, digest: PhotoDigest, file: &PhotoFile) -> Option<TextureHandle> {
+        type Textures = BTreeMap<PhotoDigest, Option<TextureHandle>>;
+        let id = Id::unique("photos");
+        let known = self.ui.data_mut(|data| {
+            data.get_temp_mut_or_default::<Textures>(id)
+                .get(&digest)
+                .cloned()
+        });
+        if let Some(known) = known {
+            return known;
+        }
+
+        let load = |image| {
+            self.ui
+                .ctx()
+                .load_texture("photo", image, TextureOptions::LINEAR)
+        };
+        let texture = read_jpeg(file.bytes()).map(load);
+        let mut all = self
+            .ui
+            .data_mut(|data| std::mem::take(data.get_temp_mut_or_default::<Textures>(id)));
+        all.retain(|known, _| self.model.photos.contains_key(known));
+        all.insert(digest, texture.clone());
+        self.ui.data_mut(|data| data.insert_temp(id, all));
+        texture
+    }
+
     /// Returns the texture for an image, decoding it on first use.
     fn texture(&self, name: &'static str, png: &[u8]) -> Option<TextureHandle> {
         let id = Id::unique(("picture", name));
@@ -632,6 +686,15 @@ pub fn breaks_word(galley: &Galley) -> bool {
     let is_inside =
         |c: char| c.is_lowercase() || c.is_uppercase() || c.is_numeric() || ",.".contains(c);
     last_chars.any(is_inside)
+}
+
+fn read_jpeg(bytes: &[u8]) -> Option<ColorImage> {
+    let options = DecoderOptions::default().jpeg_set_out_colorspace(ColorSpace::RGB);
+    let mut decoder =
+        zune_jpeg::JpegDecoder::new_with_options(std::io::Cursor::new(bytes), options);
+    let pixels = decoder.decode().ok()?;
+    let (width, height) = decoder.dimensions()?;
+    (pixels.len() == width * height * 3).then(|| ColorImage::from_rgb([width, height], &pixels))
 }
 
 fn read_png(bytes: &[u8]) -> Option<ColorImage> {

@@ -92,12 +92,12 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
     for group in single.chunks(1).chain([rest]) {
         let amounts = group.iter().map(|offer| offer.amount);
         if let Some(amount) = amounts.reduce(Money::saturating_add) {
-            let label = format!("{} {}", c.format_amount(-amount), offer_labels(c, group));
+            let label = offer_labels(c, group);
             let number = match group {
                 [only] => only.discount_number(),
                 _ => None,
             };
-            chips.push((label, number.map(VoidTarget::Discount)));
+            chips.push((label, Some(amount), number.map(VoidTarget::Discount)));
         }
     }
 
@@ -111,29 +111,42 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
             DiscountValue::Amount(money) => c.format_total(money),
         };
         let label = t!(c, "discount", off = off);
-        chips.push((label, Some(VoidTarget::Discount(number))));
+        chips.push((label, None, Some(VoidTarget::Discount(number))));
     }
     for (number, coupon) in (1..).zip(cart.terms.coupons.clone().masked()) {
         let label = t!(c, "coupon", coupon = coupon.to_string());
-        chips.push((label, Some(VoidTarget::Coupon(number))));
+        chips.push((label, None, Some(VoidTarget::Coupon(number))));
     }
     let hints = c.model.view.iter().flat_map(|view| view.hints.first());
     for hint in hints {
-        chips.push((promotion_hint_text(c, hint), None));
+        chips.push((promotion_hint_text(c, hint), None, None));
     }
     let mut top = rect.top();
-    for (label, part) in chips.into_iter().take(CHIPS_MAX) {
+    for (label, amount, part) in chips.into_iter().take(CHIPS_MAX) {
         let row = rect.with_min_y(top).with_max_y(top + CHIP_HEIGHT);
         c.fill_rect(
             row.shrink2(vec2(0.0, 1.0)),
             theme::CORNER_RADIUS_SMALL,
             c.palette.money_bg,
         );
-        let (text, cross) = split_right(pad_sides(row, SPACE_S), CHIP_HEIGHT);
-        c.draw_text_left(text, &label, theme::small_text(), c.palette.money);
+        // The amount lines up with the prices below it.
+        let mut text = pad_sides(row, SPACE_S);
+        if let Some(amount) = amount {
+            let place;
+            (text, place) = split_right(text, AMOUNT_WIDTH);
+            c.draw_text_right(
+                place,
+                &c.format_amount(-amount),
+                theme::name_bold(),
+                c.palette.money,
+            );
+        }
         if let Some(part) = part {
+            let cross;
+            (text, cross) = split_right(text, CHIP_HEIGHT);
             show_void_button(c, cross, &label, part);
         }
+        c.draw_text_left(text, &label, theme::body_text(), c.palette.money);
         top += CHIP_HEIGHT;
     }
     top
@@ -219,8 +232,16 @@ fn detail_text(c: &Canvas<'_>, row: &Row) -> String {
 
     let mut parts = Vec::new();
     if line.detail.returned.is_some() {
-        parts.push(c.localize("comes-back").to_owned());
+        parts.push(
+            c.localize(if line.is_adjustment() {
+                "action-refund-amount"
+            } else {
+                "comes-back"
+            })
+            .to_owned(),
+        );
     }
+    parts.extend(line.detail.gift_card.as_ref().map(ToString::to_string));
     if !row.deposit.is_zero() {
         let deposit = c.format_amount(row.deposit);
         parts.push(t!(c, "deposit", amount = deposit));

@@ -129,8 +129,16 @@ fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, ink: Color32,
         (Icon::TriangleAlert, "outcome-refund-open", "outcome-voided")
     } else if total.is_negative() {
         (Icon::Undo2, "outcome-no-cash", "outcome-refunded")
+    } else if total.is_zero() {
+        (Icon::CircleCheck, "outcome-finished", "outcome-nothing-due")
+    } else if receipt.tenders.iter().any(Tender::is_approved_offline) {
+        (
+            Icon::CircleCheck,
+            "outcome-paid",
+            "outcome-approved-offline",
+        )
     } else {
-        (Icon::CircleCheck, "outcome-no-change", "outcome-paid")
+        (Icon::CircleCheck, "outcome-paid", "outcome-no-change")
     };
     let place = left_strip(rect, ICON_SIZE);
     c.draw_icon(place, icon, ICON_SIZE, accent);

@@ -9,6 +9,7 @@ use super::layout::{ScreenLayout, grid_cells};
 use crate::commands::Action;
 use crate::message::Message;
 use crate::state::KeyboardLayer;
+use crate::target::InputTarget;
 use crate::theme;
 
 /// The label of the key that switches to the keyboard.
@@ -31,7 +32,10 @@ pub enum KeypadKind {
 /// Draws the keypad, and returns the part of the item tiles' area that is left beside it.
 pub fn show(c: &mut Canvas<'_>, pad: KeypadKind) -> Rect {
     let layout = ScreenLayout::new(c.ui.max_rect());
-    let letters = Id::unique((LETTERS, c.model.panel_shown_ms));
+    let letters = Id::unique((
+        LETTERS,
+        c.model.prompt.as_ref().map(|prompt| prompt.input_seq),
+    ));
     if pad == KeypadKind::Code && c.ui.data(|data| data.get_temp(letters)) == Some(true) {
         show_keyboard(c, layout.tiles);
         return Rect::NOTHING;
@@ -76,7 +80,14 @@ pub fn show(c: &mut Canvas<'_>, pad: KeypadKind) -> Rect {
 
 fn show_erase_and_enter(c: &mut Canvas<'_>, erase: Rect, enter: Rect) {
     c.action_icon(erase, Action::Erase);
-    let button = c.labeled("action-submit").kind(ButtonKind::Card);
+    // Enter must not look like the key that commits a value.
+    let has_commit = matches!(c.model.input_target(), InputTarget::Value(_))
+        || c.model
+            .sheet_page()
+            .is_some_and(|page| page.commit_button().is_some());
+    let button = c
+        .labeled("action-submit")
+        .kind(ButtonKind::Card.when(!has_commit));
     c.button_for(enter, button, Message::Do(Action::Submit));
 }
 

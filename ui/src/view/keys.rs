@@ -34,6 +34,13 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         return panel::show(c, layout.panel.with_max_y(layout.card.bottom()));
     }
     show_entry_row(c, layout.entry);
+    if c.model.screen_state() == ScreenState::Panel
+        && let Some(Panel::Variants(grid)) = c.model.panels.last()
+    {
+        // Nothing can be paid until a variant is chosen, so the grid takes the place of the buttons.
+        return super::variants::show(c, layout.panel.with_max_y(layout.card.bottom()), grid);
+    }
+
     match c.model.screen_state() {
         ScreenState::Prompt => panel::show_prompt(c, layout.panel),
         _ if c.model.disconnected => super::payment_panels::show_lane_down(c, layout.panel),
@@ -72,15 +79,11 @@ fn show_entry_row(c: &mut Canvas<'_>, rect: Rect) {
 /// Offers to restore the line that was just voided, and returns the rest of `rect`. The void button in the
 /// cart cannot do that, because it belongs to another line by then.
 fn show_undo_button(c: &mut Canvas<'_>, rect: Rect) -> Rect {
-    if c.model.just_voided_line.is_none() || c.model.screen_state() != ScreenState::Sale {
+    if c.model.voided_lines.is_empty() || c.model.screen_state() != ScreenState::Sale {
         return rect;
     }
     let (rest, place) = split_right(rect, UNDO_BUTTON_WIDTH);
-    c.key_button(
-        place,
-        c.labeled("action-undo-void").small(),
-        Action::VoidLine,
-    );
+    c.key_button(place, c.labeled("action-undo-void").small(), Action::Undo);
     rest
 }
 
@@ -90,14 +93,21 @@ pub fn input_placeholder(c: &Canvas<'_>) -> String {
         let id = match prompt.missing {
             MissingInput::Age { .. } => "prompt-birth-date",
             MissingInput::Price => "prompt-price",
-            MissingInput::Weight(unit) if !unit.is_weight() => {
+            MissingInput::Weight { unit, .. } if !unit.is_weight() => {
                 return format!("{} ({})", c.localize("prompt-quantity"), unit.symbol());
             }
-            MissingInput::Weight(unit) => {
-                return t!(c, "prompt-weight", unit = unit.symbol());
+            MissingInput::Weight { unit, .. } => {
+                let has_scale = c.model.view.iter().any(|view| view.has_scale);
+                let id = if has_scale {
+                    "prompt-weight-or-scale"
+                } else {
+                    "prompt-weight"
+                };
+                return t!(c, id, unit = unit.symbol());
             }
+            MissingInput::Confirmation(_) => "prompt-choose-answer",
             MissingInput::Serial => "prompt-serial",
-            MissingInput::GiftCard => "prompt-gift-card",
+            MissingInput::GiftCard { .. } => "prompt-gift-card",
             MissingInput::Lot => "prompt-lot",
             MissingInput::ItemOrCustomer => "prompt-item-or-customer",
             MissingInput::KitComponent { .. } => "prompt-kit-component",
@@ -109,12 +119,15 @@ pub fn input_placeholder(c: &Canvas<'_>) -> String {
             Some(_) => "prompt-pin",
             None => "prompt-employee",
         },
+        Some(Panel::Variants(_)) => "prompt-number",
+        Some(Panel::Receipt(of)) if of.is_returning => "prompt-returned-item",
+        Some(Panel::Receipt(_)) => "prompt-code",
         Some(panel) if panel.item_purpose() == Some(ItemPurpose::BottleReturn) => {
             "prompt-bottle-return"
         }
         Some(panel) if panel.item_purpose().is_some() => "item-search-prompt",
         Some(Panel::List(list)) if list.kind.is_search() => "prompt-search",
-        Some(Panel::Menu(_) | Panel::List(_) | Panel::Receipt(_)) => "prompt-number",
+        Some(Panel::Menu(_) | Panel::List(_)) => "prompt-number",
         Some(Panel::Payment(panel)) => panel.placeholder_id(),
         _ if c.model.is_stopped() => "state-stop",
         _ if c.model.pending_card_request().is_some() => "card-busy",

@@ -5,7 +5,8 @@ use itertools::Itertools;
 use lucide_icons::Icon;
 use money::Money;
 
-use super::canvas::{ButtonKind, Canvas};
+use super::banner::{Banner, BannerKind};
+use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
 use super::layout::{
     cut_top, grid_cells, left_square, nth_row, split_bottom, split_right, split_top, top_strip,
@@ -13,13 +14,16 @@ use super::layout::{
 use crate::commands::{Action, Menu, command_info};
 use crate::message::Message;
 use crate::panel::{ListPanel, ListRow, Panel, ReturnSelection, RowAction};
+use crate::pending::Check;
 use crate::state::MissingInput;
+use crate::target::InputTarget;
 use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XS};
 
 pub const BACK_WIDTH: f32 = 136.0;
 const TITLE_HEIGHT: f32 = 46.0;
 const ROW_HEIGHT: f32 = 52.0;
 const CHOICE_HEIGHT: f32 = 92.0;
+const COMMIT_HEIGHT: f32 = 104.0;
 
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     match c.model.panels.last() {
@@ -27,6 +31,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         Some(Panel::Payment(panel)) => super::payment_panels::show(c, rect, panel),
         Some(Panel::List(list)) => show_list(c, rect, list),
         Some(Panel::Receipt(of)) => show_receipt(c, rect, of),
+        Some(Panel::Variants(grid)) => super::variants::show(c, rect, grid),
         Some(Panel::Pin(_)) | None => {}
     }
 }
@@ -90,6 +95,10 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
     let Some(prompt) = c.model.prompt.clone() else {
         return;
     };
+    if let MissingInput::Confirmation(check) = &prompt.missing {
+        return show_confirmation(c, rect, check);
+    }
+
     let body = show_title(c, rect, &prompt.description);
     let mut question = super::keys::input_placeholder(c);
     let pad = match prompt.missing {
@@ -99,15 +108,74 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
             show_question(c, above, &question);
             return show_choices(c, below, ["choice-item", "action-customer"]);
         }
-        MissingInput::Price | MissingInput::Weight(_) => KeypadKind::Amount,
-        MissingInput::Serial | MissingInput::GiftCard | MissingInput::Lot => KeypadKind::Code,
+        MissingInput::Price | MissingInput::Weight { .. } => KeypadKind::Amount,
+        MissingInput::Serial
+        | MissingInput::GiftCard { .. }
+        | MissingInput::Lot
+        | MissingInput::Confirmation(_) => KeypadKind::Code,
         MissingInput::KitComponent { left, options } => {
             question = t!(c, "kit-left", count = left, of = options);
             KeypadKind::Digits
         }
     };
-    let beside = keypad::show(c, pad);
+    let mut beside = keypad::show(c, pad);
+    if matches!(c.model.input_target(), InputTarget::Value(_)) {
+        // The keyboard leaves no room beside it, so the key then covers the title.
+        let (rest, key) = if beside.is_positive() {
+            split_bottom(beside, COMMIT_HEIGHT)
+        } else {
+            (
+                beside,
+                split_right(top_strip(rect, TITLE_HEIGHT), BACK_WIDTH).0,
+            )
+        };
+        show_commit_key(c, key);
+        beside = rest;
+    }
     show_question(c, beside, &question);
+}
+
+fn show_commit_key(c: &mut Canvas<'_>, rect: Rect) {
+    let entry = &c.model.entry;
+    let commitment = c
+        .model
+        .prompt_commitment(entry.text())
+        .filter(|_| !c.model.may_be_secret(entry));
+    let button = match &commitment {
+        Some(commitment) => Button::new(&commitment.label).kind(ButtonKind::Card),
+        None => c.labeled("prompt-confirm").kind(ButtonKind::Inactive),
+    };
+    c.key_button(rect, button.size(theme::FONT_SIZE_NAME), Action::Commit);
+}
+
+/// Asks about a value that looks like a mistake. The key that accepts it is on the right, away from the keys that
+/// commit a value.
+fn show_confirmation(c: &mut Canvas<'_>, rect: Rect, check: &Check) {
+    let add = check
+        .item
+        .as_ref()
+        .map(|(_, name)| t!(c, "doubt-add-item", item = name));
+    let title = match &check.item {
+        Some((code, name)) => t!(c, "doubt-item-code", code = code, item = name),
+        None => check.doubt.clone().unwrap_or_default(),
+    };
+
+    let mut banner = Banner::new(
+        BannerKind::Warning,
+        Icon::TriangleAlert,
+        &title,
+        c.localize("doubt-hint"),
+    )
+    .back(c.labeled("action-back"));
+    if let Some(add) = &add {
+        banner = banner.button(Button::new(add).key("1"), Message::Pick(0));
+    }
+    let accept = Button::new(&check.label)
+        .key_of(Action::Yes)
+        .kind(ButtonKind::Card);
+    banner
+        .button(accept, Message::Do(Action::Yes))
+        .show(c, rect);
 }
 
 /// Says what the keypad is for, in the area beside it.
@@ -145,11 +213,7 @@ fn show_choices(c: &mut Canvas<'_>, rect: Rect, label_ids: [&'static str; 2]) {
 }
 
 fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
-    let text = match &list.kind {
-        crate::panel::ListKind::Variants { name, .. } => name,
-        kind => c.localize(kind.title_id()),
-    };
-    let mut body = show_title(c, rect, text);
+    let mut body = show_title(c, rect, c.localize(list.kind.title_id()));
     if list.kind.is_search() && c.model.by_touch {
         let (above, below) = split_bottom(body, 5.0 * ROW_HEIGHT);
         keypad::show_keyboard(c, below);
@@ -250,7 +314,7 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
     let day = c.locale().format_date(receipt.day);
     let title = t!(c, "receipt-of", receipt = receipt.id, day = day);
     let body = show_title(c, rect, &title);
-    let (lines, keys) = split_bottom(body, 58.0);
+    let (lines, keys) = split_bottom(body, 66.0);
     let (lines, money) = split_bottom(lines, 40.0);
     show_receipt_lines(c, lines, selection);
     let (money, receipt_buttons) = split_right(money, 250.0);
@@ -263,6 +327,26 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
             .kind(c.kind_for(action, ButtonKind::Plain));
         c.button_for(place, button.small(), Message::Do(action));
     }
+    if !selection.is_returning {
+        let actions = [
+            Action::ReturnItems,
+            Action::RefundAmount,
+            Action::CorrectTender,
+        ];
+        for (place, action) in grid_cells(keys, actions.len(), 1).zip(actions) {
+            let is_return = action == Action::ReturnItems;
+            let button = c
+                .labeled(command_info(action).label_id)
+                .kind(ButtonKind::Refund.when(is_return));
+            c.button_for(
+                place,
+                button.key_of(if is_return { Action::Returns } else { action }),
+                Message::Do(action),
+            );
+        }
+        return;
+    }
+
     let reasons = crate::update::returns::reasons(c.model);
     let has_lines = !selection.lines_in_sale(c.model).is_empty();
     for (i, (place, (reason, _))) in grid_cells(keys, reasons.len(), 1).zip(reasons).enumerate() {

@@ -10,11 +10,11 @@ use super::banner::{Banner, BannerKind};
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::layout::grid_cells;
 use super::panel::show_title;
-use super::refused_scans;
+
 use crate::commands::{Action, ScreenState};
 use crate::message::Message;
 use crate::payment::{
-    MethodEntry, PaymentAttempt, PaymentPanel, PaymentWarning, action_tender_kind,
+    CardFailure, MethodEntry, PaymentAttempt, PaymentPanel, PaymentWarning, action_tender_kind,
 };
 use crate::theme;
 
@@ -25,7 +25,11 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, panel: &PaymentPanel) {
         }
         PaymentPanel::Confirm { warning, attempt } => show_warning(c, rect, *warning, attempt),
         PaymentPanel::Standalone { attempt } => show_standalone(c, rect, attempt),
-        PaymentPanel::Declined { amount, reason } => show_decline(c, rect, *amount, reason),
+        PaymentPanel::Failed {
+            failure,
+            amount,
+            reason,
+        } => show_failure(c, rect, *failure, *amount, reason),
     }
 }
 
@@ -69,28 +73,15 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
             c.localize("payment-approval-pending").to_owned(),
             "payment-approval-pending-hint",
         ),
-        PaymentWarning::LargeCash => (
-            t!(c, "confirm-cash", given = attempt.money(), due = due),
-            "payment-large-cash-hint",
-        ),
-        PaymentWarning::RefusedScans => {
-            (t!(c, "not-sold", count = c.model.refused_scans().len()), "")
-        }
     };
     let back = if warning == PaymentWarning::UnfinishedChange {
         "payment-wait"
     } else {
         "action-back"
     };
-    let kind = attempt.kind();
-    let proceed = t!(
-        c,
-        "payment-continue",
-        tender = kind.localize(c.locale()),
-        amount = attempt.money()
-    );
+    let proceed = attempt.label(c.model);
 
-    let rest = Banner::new(
+    Banner::new(
         BannerKind::Warning,
         Icon::TriangleAlert,
         &title,
@@ -98,13 +89,12 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
     )
     .back(c.labeled(back))
     .button(
-        Button::new(&proceed).key("Enter").kind(ButtonKind::Card),
-        Message::Pick(0),
+        Button::new(&proceed)
+            .key_of(Action::Yes)
+            .kind(ButtonKind::Card),
+        Message::Do(Action::Yes),
     )
     .show(c, rect);
-    if warning == PaymentWarning::RefusedScans {
-        refused_scans::show_list(c, rest);
-    }
 }
 
 fn show_standalone(c: &mut Canvas<'_>, rect: Rect, attempt: &PaymentAttempt) {
@@ -114,6 +104,11 @@ fn show_standalone(c: &mut Canvas<'_>, rect: Rect, attempt: &PaymentAttempt) {
         ("standalone-charge", BannerKind::Card, ButtonKind::Confirm)
     };
     let title = t!(c, id, amount = attempt.money());
+    let approved = format!(
+        "{} {}",
+        c.localize("standalone-approved"),
+        c.format_total(attempt.money())
+    );
     Banner::new(
         kind,
         Icon::CreditCard,
@@ -123,37 +118,51 @@ fn show_standalone(c: &mut Canvas<'_>, rect: Rect, attempt: &PaymentAttempt) {
     .back(c.labeled("action-back"))
     .button(c.labeled("standalone-declined").key("2"), Message::Pick(1))
     .button(
-        c.labeled("standalone-approved").key("Enter").kind(approve),
-        Message::Pick(0),
+        Button::new(&approved).key_of(Action::Commit).kind(approve),
+        Message::Do(Action::Commit),
     )
     .show(c, rect);
 }
 
-fn show_decline(c: &mut Canvas<'_>, rect: Rect, amount: Money, reason: &str) {
-    let id = if c.model.is_refund() {
-        "card-refund-declined-hint"
-    } else {
-        "card-declined-hint"
+fn show_failure(c: &mut Canvas<'_>, rect: Rect, failure: CardFailure, amount: Money, reason: &str) {
+    let (title, hint) = match (failure, c.model.is_refund()) {
+        (CardFailure::Declined, false) => ("card-declined", "card-declined-hint"),
+        (CardFailure::Declined, true) => ("card-declined", "card-refund-declined-hint"),
+        (CardFailure::NotCompleted, false) => ("card-not-completed", "card-not-completed-hint"),
+        (CardFailure::NotCompleted, true) => ("card-not-completed", "card-refund-declined-hint"),
+        (CardFailure::OverOfflineLimit, _) => ("card-over-limit", "card-over-limit-hint"),
     };
-    let hint = t!(c, id, amount = amount);
-    let rest = Banner::new(
-        BannerKind::Stop,
-        Icon::CircleX,
-        c.localize("card-declined"),
-        &hint,
-    )
-    .back(c.labeled("action-back"))
-    .show(c, rect);
-    if !reason.is_empty() {
-        c.draw_paragraph(
-            rest,
-            Align2::LEFT_TOP,
-            reason,
-            theme::small_text(),
-            c.palette.on_stop,
-            3,
-        );
+    let left = c
+        .model
+        .view
+        .as_ref()
+        .and_then(|view| view.offline_cards_left);
+    let hint = t!(
+        c,
+        hint,
+        amount = amount,
+        left = left.unwrap_or(Money::zero(amount.currency()))
+    );
+
+    let banner = Banner::new(BannerKind::Stop, Icon::CircleX, c.localize(title), &hint)
+        .back(c.labeled("action-back"));
+    if failure == CardFailure::OverOfflineLimit {
+        let allow = c.labeled("action-allow-offline-cards");
+        banner
+            .button(allow, Message::Do(Action::AllowOfflineCards))
+            .show(c, rect);
+        return;
     }
+
+    let rest = banner.show(c, rect);
+    c.draw_paragraph(
+        rest,
+        Align2::LEFT_TOP,
+        reason,
+        theme::name_bold(),
+        c.palette.on_stop,
+        2,
+    );
 }
 
 /// Draws the request that the card terminal is working on, or whose outcome is unknown.

@@ -14,7 +14,6 @@ const ROW_HEIGHT: f32 = 76.0;
 const ROWS_MAX: usize = 3;
 const KEY_WIDTH: f32 = 92.0;
 const PAGER_HEIGHT: f32 = 44.0;
-const LIST_ROW_HEIGHT: f32 = 40.0;
 
 /// Returns the scans on the current page.
 fn current_page(model: &Model, per_page: usize) -> Vec<&RefusedScan> {
@@ -33,6 +32,10 @@ fn show_pager(c: &mut Canvas<'_>, rect: Rect, shown: usize) {
 }
 
 fn title(c: &Canvas<'_>, scan: &RefusedScan) -> String {
+    if scan.lacks_variant {
+        return c.localize("not-sold-variant").to_owned();
+    }
+
     let id = if scan.code.is_empty() {
         "not-recognized"
     } else if scan.is_unknown {
@@ -103,31 +106,5 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
     }
     for (place, (id, message)) in grid_cells(side, keys.len(), 1).zip(keys) {
         c.button_for(place, c.labeled(id).small(), message);
-    }
-}
-
-/// Lists the scans in the warning that precedes a payment.
-pub fn show_list(c: &mut Canvas<'_>, rect: Rect) {
-    let rows = ((rect.height() / LIST_ROW_HEIGHT) as usize).max(2);
-    let is_paged = c.model.refused_scans().len() > rows;
-    let page = current_page(c.model, rows - usize::from(is_paged));
-    let places: Vec<Rect> = grid_cells(rect, 1, rows).collect();
-    for (place, scan) in places.iter().zip(&page) {
-        let text = if scan.is_unknown {
-            title(c, scan)
-        } else {
-            scan.reason.clone()
-        };
-        c.draw_paragraph(
-            *place,
-            Align2::LEFT_CENTER,
-            &text,
-            theme::body_text(),
-            c.palette.warn,
-            2,
-        );
-    }
-    if is_paged {
-        show_pager(c, places[rows - 1].expand2(vec2(0.0, SPACE_XS)), page.len());
     }
 }

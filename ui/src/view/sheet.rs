@@ -51,7 +51,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout, open: &OpenSheet, page: &
         focus: focus.map(PageControl::id),
         focus_rect: None,
     };
-    let mut main = show_header(&mut pen, frame, page);
+    let mut main = show_header(&mut pen, frame, page, has_keyboard);
     if has_keyboard {
         main = show_keyboard(&mut pen, main);
     }
@@ -124,7 +124,7 @@ fn show_keyboard(pen: &mut Pen<'_, '_>, rect: Rect) -> Rect {
 }
 
 /// Draws the Back button, the title and the steps, and returns the area below them.
-fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
+fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page, has_keyboard: bool) -> Rect {
     let (mut header, mut rest) = split_top(rect, HEADER_HEIGHT);
     let c = &mut *pen.c;
     if page.back != BackBehavior::Disabled {
@@ -150,7 +150,8 @@ fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         let font = theme::small_text();
         c.draw_text_left(subtitle, &page.subtitle, font, c.palette.text_muted);
     }
-    if !page.steps.is_empty() {
+    // The keyboard leaves no room for the steps.
+    if !page.steps.is_empty() && !has_keyboard {
         let steps;
         (steps, rest) = split_top(rest, STEPS_HEIGHT);
         show_steps(c, steps, page);
@@ -214,10 +215,22 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
     let reserved = if page.summary.is_empty() { 0.0 } else { 220.0 };
     let room = footer.width() - reserved - SPACE_M * widths.len() as f32;
     let scale = (room / widths.iter().sum::<f32>()).min(1.0);
-    let mut right = footer.right();
+    let mut place = footer;
     for (button, width) in page.footer.iter().zip(widths).rev() {
-        let place = footer.with_max_x(right).with_min_x(right - width * scale);
-        if scale < 1.0 {
+        let rest = &mut place;
+        // Beside the sale, the key that commits the form has the whole width for its result.
+        let is_wide = page.is_beside_sale && page.footer.len() == 1;
+        let width = if is_wide {
+            footer.width()
+        } else {
+            width * scale
+        };
+        let place = if button.is_apart {
+            left_strip(*rest, width)
+        } else {
+            rest.with_min_x(rest.right() - width)
+        };
+        if scale < 1.0 && !is_wide {
             // The label needs the room more than the icon and the shortcut do.
             let mut bare = button.clone();
             bare.key = None;
@@ -228,9 +241,13 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         } else {
             pen.button(place, button);
         }
-        right = place.left() - SPACE_M;
+        if button.is_apart {
+            rest.min.x = place.right() + SPACE_L;
+        } else {
+            rest.max.x = place.left() - SPACE_M;
+        }
     }
-    let mut place = footer.with_max_x(right);
+
     let mut color = pen.c.palette.text;
     if is_confirming {
         pen.c.fill_rounded(place, pen.c.palette.warn_bg);

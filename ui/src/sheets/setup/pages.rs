@@ -59,8 +59,12 @@ pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> P
     let current = steps.iter().position(|(step, _)| *step == sheet.step);
     let names = steps.iter().map(|(_, name)| model.localize(name));
     let mut page = page.logo().steps(names, current.unwrap_or_default());
-    if sheet.step != Step::Welcome {
-        page = page.button(model.primary_button(NEXT, next));
+    let next = model.primary_button(NEXT, next);
+    match sheet.step {
+        Step::Welcome => {}
+        // Neither step can be revisited.
+        Step::Items | Step::RecoveryKey => page = page.button(next.commit().apart()),
+        _ => page = page.button(next),
     }
     if sheet.is_waiting {
         page.summary(model.localize(waiting)).without_back()
@@ -114,7 +118,12 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
     let rates = (0..rate_count(country)).map(|index| match index {
         0 => fields::rate_field(0, model.localize("setup-rate-standard")).required(),
         _ => {
-            let label = t!(model, "setup-rate-reduced", number = index);
+            let id = if index == 1 {
+                "setup-rate-reduced"
+            } else {
+                "setup-rate-further"
+            };
+            let label = model.localize(id);
             fields::rate_field(index, label).placeholder(model.localize("setup-optional"))
         }
     });

@@ -2,12 +2,12 @@
 
 use super::harness::{as_cashier, as_manager};
 
-const SALE: &str = "{10001} <Enter> <F12> <F12>";
+const SALE: &str = "{10001} <Enter> <Shift+F12>";
 const COUNT: &str = "[20.00=2] [review] [commit]";
 
 #[test]
 fn a_count_is_one_form_with_a_running_total_and_a_blind_review() {
-    let mut checkout = as_cashier(&format!("!OpenDrawer 100.00 <Enter> {SALE}"));
+    let mut checkout = as_cashier(&format!("!OpenDrawer 100.00 <Ctrl+Enter> {SALE}"));
     checkout
         .check_texts(
             "!CountDrawer",
@@ -119,7 +119,7 @@ fn the_end_of_day_lists_what_is_unfinished() {
 #[test]
 fn a_manager_recounts_and_sees_the_deposit() {
     as_manager(&format!(
-        "!OpenDrawer 200.00 <Enter> {SALE} !EndOfDay [continue]"
+        "!OpenDrawer 200.00 <Ctrl+Enter> {SALE} !EndOfDay [continue]"
     ))
     .then(
         "[20.00=100] [other-cash=2.85] [review] [commit]",
@@ -133,7 +133,7 @@ fn a_manager_recounts_and_sees_the_deposit() {
 
 #[test]
 fn a_later_drawer_is_never_asked_for_its_starting_cash_at_the_count() {
-    let first = "!OpenDrawer 100.00 <Enter> !CountDrawer [20.00=5] [review] [commit] [done]";
+    let first = "!OpenDrawer 100.00 <Ctrl+Enter> !CountDrawer [20.00=5] [review] [commit] [done]";
     let mut checkout = as_cashier(&format!("{first} {SALE}"));
     checkout
         .check_texts(

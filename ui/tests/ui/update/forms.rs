@@ -8,16 +8,16 @@ use super::harness::{SALE, TestCheckout, as_cashier, as_manager};
 const FORMS: &[(&str, bool)] = &[
     ("<F3>", false),
     ("<F6>", false),
-    ("10% <F6>", true),
+    ("10% <F6>", false),
     ("!Tax", false),
     ("!SaveQuote", true),
     ("!VoidSale", false),
     ("!OpenDrawer", false),
-    ("!OpenDrawer 200.00 <Enter> !AssignDrawer", false),
-    ("!OpenDrawer 200.00 <Enter> !CashDrop", false),
-    ("<F12> <F12> <Enter> !NoSale", true),
-    ("!GiftCard G-1 <Enter>", true),
-    ("@cut {10004} <Enter> SPRING:7 <Enter> <F12> <F12>", false),
+    ("!OpenDrawer 200.00 <Ctrl+Enter> !AssignDrawer", false),
+    ("!OpenDrawer 200.00 <Ctrl+Enter> !CashDrop", false),
+    ("<Shift+F12> <Enter> !NoSale", true),
+    ("!GiftCard G-1 <Enter>", false),
+    ("@cut {10004} <Enter> SPRING:7 <Enter> <Shift+F12>", false),
 ];
 
 fn commands_after(checkout: &mut TestCheckout, script: &str) -> Vec<&'static str> {
@@ -35,7 +35,7 @@ fn a_form_is_never_confirmed_or_paid_past_by_accident() {
         let open = || as_manager(SALE).after(script);
         assert!(open().model.is_asking_beside_sale(), "{script}");
 
-        let mut stray = vec!["<F12> <F12>", "<F11>", "<Esc> <Enter>"];
+        let mut stray = vec!["<Shift+F12>", "<F11>", "<Esc> <Enter>"];
         if !takes_enter {
             stray.push("<Enter> <Enter> <Enter> <Enter> <Enter> <Enter>");
         }
@@ -93,14 +93,17 @@ fn a_discount_is_one_page() {
     for (script, due) in [
         ("<F6> [10%]", "due 11.12"),
         ("<F6> [scope=sale] [10%]", "due 10.84"),
-        ("<F6> 2 <Enter> 10 <Enter> <Enter>", "due 10.84"),
+        ("<F6> [scope=sale] [percent] 10 <Ctrl+Enter>", "due 10.84"),
         ("2.00 <F6> [10%]", "due 11.12"),
         (
-            "<F6> [percent=50] [amount=1.00] [reason=Other]",
+            "<F6> [percent=50] [kind=amount] [amount=1.00] [submit]",
             "due 11.02",
         ),
-        ("<F6> [percent=50] [price=1.00] [reason=Other]", "due 3.88"),
-        ("1.00 <F6> [scope=sale] [reason=Other]", "due 12.05"),
+        (
+            "<F6> [percent=50] [kind=price] [price=1.00] [submit]",
+            "due 3.88",
+        ),
+        ("1.00 <F6> [scope=sale] [submit]", "due 12.05"),
     ] {
         as_manager(SALE).then(script, due);
     }

@@ -5,6 +5,8 @@ use itertools::Itertools;
 use model::{Command, ItemCommand};
 use ui::panel::Panel;
 use ui::payment::PaymentPanel;
+use ui::state::MissingInput;
+use ui::tiles::Tile;
 
 pub use crate::support::script::{TestCheckout, expand_token};
 
@@ -65,6 +67,17 @@ impl TestCheckout {
         assert!(self.model.sheets.is_empty());
     }
 
+    /// Returns the products on the open tab of tiles.
+    pub fn tiles(&self) -> Vec<api::ItemMatch> {
+        let tiles = self.model.shown_tiles().0.into_iter();
+        tiles
+            .filter_map(|tile| match tile {
+                Tile::Item(item) => Some(item.clone()),
+                Tile::Up(_) | Tile::Category(_) => None,
+            })
+            .collect()
+    }
+
     fn describe_screen(&self) -> String {
         match self.model.panels.last() {
             Some(Panel::List(list)) => {
@@ -80,11 +93,25 @@ impl TestCheckout {
                     format!("{warning:?}: {} {}?", attempt.kind(), attempt.money())
                 }
                 PaymentPanel::Standalone { attempt } => format!("terminal {}?", attempt.money()),
-                PaymentPanel::Declined { amount, .. } => format!("declined {amount}"),
+                PaymentPanel::Failed {
+                    failure, amount, ..
+                } => format!("{failure:?} {amount}"),
             },
+            Some(Panel::Variants(panel)) => {
+                let rows = panel.grid.rows.iter().map(|row| &row.label).join(", ");
+                format!(
+                    "{}: {rows} by {}",
+                    panel.name,
+                    panel.grid.columns.join(", ")
+                )
+            }
             Some(Panel::Menu(menu)) => format!("{menu:?} menu"),
             Some(Panel::Receipt(of)) => {
-                format!("receipt {}, back {:?}", of.found.receipt.id, of.pending)
+                if of.is_returning {
+                    format!("receipt {}, back {:?}", of.found.receipt.id, of.pending)
+                } else {
+                    format!("looking at receipt {}", of.found.receipt.id)
+                }
             }
             Some(Panel::Pin(_)) => format!("PIN of a {:?}?", self.model.required_pin_role()),
             None => match self.model.sheet() {
@@ -99,7 +126,16 @@ impl TestCheckout {
         let model = &self.model;
         let mut lines = vec![self.describe_screen()];
         if let Some(prompt) = &model.prompt {
-            lines.push(format!("{:?}: {}", prompt.missing, prompt.description));
+            let missing = match &prompt.missing {
+                MissingInput::Confirmation(check) => {
+                    let item = check.item.iter().map(|(_, name)| name);
+                    format!("Confirm ({})", check.doubt.iter().chain(item).join(", "))
+                }
+                MissingInput::Weight { unit, .. } => format!("Weight({unit:?})"),
+                MissingInput::GiftCard { .. } => "GiftCard".to_owned(),
+                other => format!("{other:?}"),
+            };
+            lines.push(format!("{missing}: {}", prompt.description));
         }
         let marked = model.current_line().map(|line| line.number);
         for model::Row { line, .. } in model.rows() {

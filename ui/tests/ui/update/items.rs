@@ -75,7 +75,7 @@ fn an_archived_item_is_refused_until_it_is_restored() {
 #[test]
 fn a_cashier_sells_an_unknown_barcode_as_a_custom_amount() {
     check(expect![[r#"
-        $ 77000071 <Enter> !CustomAmount [department=bakery] [price=4.00] [sell] 2.00 !CustomAmount <Enter>
+        $ 77000071 <Enter> !CustomAmount [department=bakery] [price=4.00] [sell] 2.00 !CustomAmount <Ctrl+Enter>
         Sale
         1 Bakery
         > 1 Custom amount
@@ -179,9 +179,11 @@ fn receiving_far_more_than_was_shipped_is_questioned() {
 
 #[test]
 fn a_manager_takes_back_an_expensive_item_without_a_receipt() {
-    as_manager("!ReturnWithoutReceipt 10011 <Enter> 9 <Enter> <Right> <Enter> ID-7 <Enter>")
-        .then("", "no more than")
-        .then("1 <Enter>", "9 Extra virgin");
+    as_manager(
+        "!ReturnWithoutReceipt 10011 <Enter> 9 [reason=reason-wrong-item] [document] ID-7 <Enter>",
+    )
+    .then("", "no more than")
+    .then("1 <Enter>", "9 Extra virgin");
 }
 
 #[test]

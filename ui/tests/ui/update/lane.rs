@@ -49,7 +49,8 @@ fn debug_output_never_contains_a_pin() {
     );
     let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
-    let checkout = as_cashier("{10001} <Enter> 2.00 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
+    let checkout =
+        as_cashier("{10001} <Enter> 2.00 <F6> <Ctrl+Enter> 201 <Enter> @hold 8642 <Enter>");
     let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
 }
@@ -63,7 +64,7 @@ fn a_badge_signs_in_unlocks_and_approves() {
     ));
     assert!(checkout.model.is_locked());
     checkout.then(
-        &format!("{cashier} <Enter> 2.00 <F6> 1 <Enter> {supervisor} <Enter>"),
+        &format!("{cashier} <Enter> 2.00 <F6> <Ctrl+Enter> {supervisor} <Enter>"),
         "due 2.05",
     );
 }
@@ -185,7 +186,7 @@ fn input_is_ignored_before_the_first_view() {
     for message in [
         Message::Typed("101".to_owned()),
         Message::Do(Action::Submit),
-        Message::Cash(None),
+        Message::Do(Action::ExactCash),
     ] {
         assert_eq!(update(&mut model, message), Vec::new());
     }
@@ -198,7 +199,7 @@ fn a_card_payment_completes_when_the_terminal_approves() {
     let mut checkout = as_cashier("{10001} <Enter> <F11>");
     assert!(checkout.model.receipt.is_none());
     checkout
-        .then("@declined", "declined 2.85")
+        .then("@declined", "Declined 2.85")
         .then("<F11> @approved", "receipt 1-000001");
 }
 
@@ -214,7 +215,7 @@ fn each_outcome_plays_a_different_tone() {
 #[test]
 fn a_queued_tile_is_listed_by_name_but_a_pin_is_masked() {
     let mut checkout = as_cashier("@down 739155 <Enter>");
-    let tile = checkout.model.tile_tabs()[0].1[0].clone();
+    let tile = checkout.tiles().remove(0);
     checkout.dispatch(Message::Sell(tile.code));
     assert_eq!(checkout.model.queued_codes(), ["••••", &tile.description]);
 }
@@ -250,10 +251,33 @@ fn a_scan_in_flight_during_a_takeover_is_listed_to_scan_again() {
 }
 
 #[test]
+fn an_item_that_was_sold_in_ignorance_of_a_takeover_is_listed() {
+    let mut checkout = as_cashier("{10001} <Enter> {10002} <Enter>");
+    let open = Box::new(checkout.set(|lane| lane.register.cart.take()).unwrap());
+
+    let event = model::SaleEvent::Surrendered {
+        open,
+        to: 2,
+        lines_taken: 1,
+        at: support::NOW,
+    };
+    checkout.dispatch(Message::Lane(Update::TerminalEvent(Box::new(
+        model::Event::Sale(event),
+    ))));
+    checkout.assert_texts(&[
+        "not sold: 2000000100029",
+        "!2000000100012",
+        "has taken over",
+    ]);
+}
+
+#[test]
 fn a_scan_that_arrives_after_a_takeover_does_not_open_the_next_sale() {
     for code in ["{10002}", "4011"] {
         let mut checkout = as_cashier(&format!("{{10001}} <Enter> @hold {code} <Enter>"));
-        checkout.set(|lane| lane.register.cart = None);
+        checkout.set(|lane| {
+            lane.register.surrendered = lane.register.cart.take().map(|cart| (cart.id, 2))
+        });
         checkout.run_script("@release");
 
         assert!(checkout.model.lines().is_empty() && checkout.model.prompt.is_none());

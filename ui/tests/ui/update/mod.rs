@@ -15,6 +15,7 @@ mod setup;
 mod sheets;
 mod staff;
 mod type_ahead;
+mod values;
 
 use expect_test::expect;
 
@@ -77,9 +78,9 @@ fn items_are_scanned_with_and_without_a_quantity() {
     // An implausibly large quantity must be confirmed.
     check(expect![[r#"
         $ 400*{10001} <Enter>
-        Sale
-        Info: Quantity 400?
-        + <Enter>
+        Prompt
+        Confirm (Quantity 400?): Sell 400
+        + <Enter> 400 <Esc> <Ctrl+Y>
         Sale
         > 400 Whole wheat bread 500 g
         due 1141.11
@@ -94,17 +95,17 @@ fn refused_scans_stay_until_they_are_handled() {
         > 1 Whole wheat bread 500 g
         not sold: 77000071
         due 2.85
-        + <F12>
-        Paying
+        + <Shift+F12>
+        Sale
         > 1 Whole wheat bread 500 g
         not sold: 77000071
         due 2.85
-        + <F12>
-        RefusedScans: cash 2.85?
+        Refused: Sell or dismiss each red scan first. Ctrl+N dismisses one.
+        + <Ctrl+N>
+        Sale
         > 1 Whole wheat bread 500 g
-        not sold: 77000071
         due 2.85
-        + <F12>
+        + <Shift+F12>
         ChangeDue
         receipt 1-000001, change 0.00
     "#]]);
@@ -172,7 +173,7 @@ fn prompts_for_a_price_serial_number_or_kit_component() {
         $ {10016} <Enter>
         Prompt
         Price: Bunch of flowers
-        + 4,00 <Enter>
+        + 4,00 <Ctrl+Enter>
         Sale
         > 1 Bunch of flowers
         due 4.33
@@ -196,14 +197,17 @@ fn prompts_for_a_weight_and_never_reads_a_barcode_as_one() {
         $ 4131 <Enter>
         Prompt
         Weight(Kilogram): Apples Fuji
-        + 1,2 <Enter>
+        + 1,2 <Ctrl+Enter>
         Sale
         > 1.200 kg Apples Fuji
         due 3.43
     "#]]);
-    // The weight is typed before the prompt appears.
+    // A weight that is committed before its label appears is questioned.
     check(expect![[r#"
-        $ @hold 4131 <Enter> 1,2 <Enter> @release
+        $ @hold 4131 <Enter> 1,2 <Ctrl+Enter> @release
+        Prompt
+        Confirm (Is this what you meant?): Sell 1.200 kg, $4.19
+        + <Ctrl+Y>
         Sale
         > 1.200 kg Apples Fuji
         due 3.43
@@ -213,7 +217,7 @@ fn prompts_for_a_weight_and_never_reads_a_barcode_as_one() {
         $ 4131 <Enter> <Enter>
         Prompt
         Weight(Kilogram): Apples Fuji
-        $ 4131 <Enter> {10001} <Enter> 1.2 <Enter>
+        $ 4131 <Enter> {10001} <Enter> 1.2 <Ctrl+Enter>
         Sale
         1.200 kg Apples Fuji
         > 1 Whole wheat bread 500 g
@@ -237,7 +241,7 @@ fn lines_can_be_selected_changed_and_voided() {
         1 Milk 1 l
         > 4 Whole wheat bread 500 g
         due 12.53
-        $ {10001} <Enter> {10002} <Enter> <F3> 2 <Enter>
+        $ {10001} <Enter> {10002} <Enter> <F3> 2 <Ctrl+Enter>
         Sale
         1 Whole wheat bread 500 g
         > 2 Milk 1 l
@@ -257,9 +261,9 @@ fn lines_can_be_selected_changed_and_voided() {
         due 2.02
         Info: Voided: Whole wheat bread 500 g
     "#]]);
-    // Pressing the same key again restores the line.
+    // A void can be undone.
     check(expect![[r#"
-        $ {10001} <Enter> 2*{10002} <Enter> <F4> <F4>
+        $ {10001} <Enter> 2*{10002} <Enter> <F4> <Ctrl+Z>
         Sale
         1 Whole wheat bread 500 g
         > 2 Milk 1 l
@@ -271,17 +275,17 @@ fn lines_can_be_selected_changed_and_voided() {
         Sale
         Refused: There is no open sale.
     "#]]);
-    // A quantity that looks like an item code must be confirmed.
+    // A code is not a quantity.
     check(expect![[r#"
         $ {10001} <Enter> 4011 <F3>
         Sale
         > 1 Whole wheat bread 500 g
         due 2.85
-        Info: Quantity 4011?
-        + <F3>
+        Refused: That number looks like a code. For such a quantity, add the item, then choose Quantity.
+        + 401 <F3> <Ctrl+Y>
         Sale
-        > 4011 Whole wheat bread 500 g
-        due 11442.48
+        > 401 Whole wheat bread 500 g
+        due 1143.96
     "#]]);
     // The quantity key applies to the item scanned just before the key press, no matter how slow the lane is.
     check(expect![[r#"
@@ -296,31 +300,31 @@ fn lines_can_be_selected_changed_and_voided() {
 #[test]
 fn a_price_override_requires_a_reason_and_permission() {
     check(expect![[r#"
-        $ {10001} <Enter> 2,00 <F6> 2 <Enter>
+        $ {10001} <Enter> 2,00 <F6> <Ctrl+Enter>
         PIN of a Supervisor?
         > 1 Whole wheat bread 500 g
         due 2.85
-        asked: Price override · Whole wheat bread 500 g · −$0.80 (Damaged or short-dated)
+        asked: Price override · Whole wheat bread 500 g · −$0.80 (Shelf tag price)
         + 201 <Enter> 2222 <Enter>
         Sale
         > 1 Whole wheat bread 500 g
         due 2.05
         Info: Sam Ortega approved.
-        $ {10001} <Enter> 2,00 <F6> 2 <Enter> 201 <Enter> 3333 <Enter>
+        $ {10001} <Enter> 2,00 <F6> <Ctrl+Enter> 201 <Enter> 3333 <Enter>
         PIN of a Supervisor?
         > 1 Whole wheat bread 500 g
         due 2.85
         Refused: That employee ID and PIN do not match.
-        asked: Price override · Whole wheat bread 500 g · −$0.80 (Damaged or short-dated)
+        asked: Price override · Whole wheat bread 500 g · −$0.80 (Shelf tag price)
     "#]]);
     // Scanning another item does not withdraw the approval request.
     check(expect![[r#"
-        $ {10001} <Enter> 2,00 <F6> 2 <Enter> {10002} <Enter>
+        $ {10001} <Enter> 2,00 <F6> <Ctrl+Enter> {10002} <Enter>
         Sale
         1 Whole wheat bread 500 g
         > 1 Milk 1 l
         due 3.97
-        asked: Price override · Whole wheat bread 500 g · −$0.81 (Damaged or short-dated)
+        asked: Price override · Whole wheat bread 500 g · −$0.81 (Shelf tag price)
         + !Approvals 201 <Enter> 2222 <Enter>
         Sale
         1 Milk 1 l
@@ -330,15 +334,15 @@ fn a_price_override_requires_a_reason_and_permission() {
         $ !Approvals
         Sale
         Info: No approvals are pending.
-        $ @supervisor {10001} <Enter> <F6> <Enter> <Enter> <Enter> 2.00 <Enter> 2 <Enter>
+        $ @supervisor {10001} <Enter> <F6> [kind=price] [price=2.00] <Ctrl+Enter>
         Sale
         > 1 Whole wheat bread 500 g
         due 2.05
-        $ @supervisor {10001} <Enter> 10% <F6> <Enter>
+        $ @supervisor {10001} <Enter> 10% <F6> <Ctrl+Enter>
         Sale
         > 1 Whole wheat bread 500 g
         due 2.57
-        $ @supervisor {10001} <Enter> <F6> 2 <Enter> 10 <Enter> <Enter>
+        $ @supervisor {10001} <Enter> <F6> 10 <Enter> <Ctrl+Enter>
         Sale
         > 1 Whole wheat bread 500 g
         due 2.57
@@ -365,19 +369,23 @@ fn cash_is_taken_exactly_or_with_change() {
         > 1 Whole wheat bread 500 g
         due 2.85
         + <F12>
+        Paying
+        > 1 Whole wheat bread 500 g
+        due 2.85
+        + <Shift+F12>
         ChangeDue
         receipt 1-000001, change 0.00
-        $ {10001} <Enter> <F12> 2,85 <Enter>
+        $ {10001} <Enter> <F12> 2,85 <F12>
         ChangeDue
         receipt 1-000001, change 0.00
         $ {10001} <Enter> 20.00 <F12>
         ChangeDue
         receipt 1-000001, change 17.15
-        $ {10001} <Enter> <F12> 1.00 <Enter>
+        $ {10001} <Enter> <F12> 1.00 <F12>
         Paying
         > 1 Whole wheat bread 500 g
         due 1.85
-        + <F12>
+        + <Shift+F12>
         ChangeDue
         receipt 1-000001, change 0.00
         $ {10001} <Enter> <F12> <Esc>
@@ -387,16 +395,16 @@ fn cash_is_taken_exactly_or_with_change() {
     "#]]);
     // Esc clears the input but never voids a tender.
     check(expect![[r#"
-        $ {10001} <Enter> <F12> 1.00 <Enter> 77 <Esc>
+        $ {10001} <Enter> <F12> 1.00 <F12> 77 <Esc>
         Paying
         > 1 Whole wheat bread 500 g
         due 1.85
-        $ {10001} <Enter> <F12> 1.00 <Enter> <Esc>
+        $ {10001} <Enter> <F12> 1.00 <F12> <Esc>
         Paying
         > 1 Whole wheat bread 500 g
         due 1.85
         Info: A payment has already been made.
-        $ {10001} <Enter> <F12> 1.00 <Enter> !VoidLast
+        $ {10001} <Enter> <F12> 1.00 <F12> !VoidLast
         Paying
         > 1 Whole wheat bread 500 g
         due 2.85
@@ -407,11 +415,12 @@ fn cash_is_taken_exactly_or_with_change() {
     "#]]);
     // An implausible amount must be confirmed.
     check(expect![[r#"
-        $ {10001} <Enter> <F12> 3000.00 <Enter>
-        LargeCash: cash 3000.00?
+        $ {10001} <Enter> <F12> 3000.00 <F12>
+        Prompt
+        Confirm ($3000.00 for $2.85?): Take $3000.00, change $2997.15
         > 1 Whole wheat bread 500 g
         due 2.85
-        + <Enter>
+        + <Ctrl+Y>
         ChangeDue
         receipt 1-000001, change 2997.15
     "#]]);
@@ -422,8 +431,10 @@ fn scanning_starts_the_next_sale() {
     check(expect![[r#"
         $ {10001} <Enter> 20.00 <F12> <Enter>
         Sale
+        Info: Last sale: change $17.15
         $ {10001} <Enter> 20.00 <F12> <Esc>
         Sale
+        Info: Last sale: change $17.15
         $ {10001} <Enter> 20.00 <F12> {10002} <Enter>
         Sale
         > 1 Milk 1 l
@@ -432,7 +443,7 @@ fn scanning_starts_the_next_sale() {
     "#]]);
     // The change due stays visible even if the next item is scanned before the payment is confirmed.
     check(expect![[r#"
-        $ {10001} <Enter> <F12> @hold 20.00 <Enter> {10002} <Enter> @release
+        $ {10001} <Enter> <F12> @hold 20.00 <F12> {10002} <Enter> @release
         Sale
         > 1 Milk 1 l
         due 1.11
@@ -509,18 +520,18 @@ fn sales_can_be_suspended() {
         Sale
         Info: No sales are on hold.
         $ {10001} <Enter> <F7> {10002} <Enter> <F7> <F7>
-        SuspendedSales: S1-1, S1-2
+        SuspendedSales: Whole wheat bread 500 g, Milk 1 l
     "#]]);
 }
 
 #[test]
 fn items_can_be_returned_with_a_receipt() {
     check(expect![[r#"
-        $ {10001} <Enter> 2*{10002} <Enter> <F12> <F12> !LastReceipt
-        receipt 1-000001, back {}
+        $ {10001} <Enter> 2*{10002} <Enter> <Shift+F12> !LastReceipt
+        looking at receipt 1-000001
         + 2 <Enter>
         receipt 1-000001, back {2: 1000}
-        $ {10001} <Enter> 2*{10002} <Enter> <F12> <F12> !LastReceipt <Enter>
+        $ {10001} <Enter> 2*{10002} <Enter> <Shift+F12> !LastReceipt <F8> <Enter>
         receipt 1-000001, back {}
         Info: Select the items to return first.
         $ 9-000009 <F8>
@@ -552,13 +563,13 @@ fn coupons_and_tenders_change_the_price() {
         due 1.52
         Info: Coupon: SPRING
     "#]]);
-    // The first attempt to pay shows the cash price, and the second takes the payment.
+    // The cash price is shown before the payment is taken.
     check(expect![[r#"
-        $ {10014} <Enter> <F12> <F12>
+        $ {10014} <Enter> <Shift+F12>
         TotalChanged: cash 1.46?
         > 1 Dish soap 500 ml
         due 1.46
-        + <F12>
+        + <Ctrl+Y>
         ChangeDue
         receipt 1-000001, change 0.00
     "#]]);

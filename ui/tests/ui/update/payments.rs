@@ -1,6 +1,7 @@
 //! Tests that a payment is taken only for the sale and the amount that the cashier intended.
 
 use itertools::Itertools;
+use ui::commands::Action;
 use ui::message::Message;
 use ui::state::NoticeKind;
 
@@ -35,17 +36,17 @@ impl TestCheckout {
 #[test]
 fn only_scans_wait_for_a_lane_that_is_down() {
     for payment in [
-        "<F12> <F12>",
+        "<Shift+F12>",
         "20.00 <F12>",
         "<F11>",
         "!Account",
-        "!Check 7 <Enter> <Enter>",
+        "!Check 7 <Enter> <Ctrl+Enter>",
         "<Ctrl+Del>",
     ] {
         let mut checkout = after("1.00 <F12> <Ctrl+Del>");
         checkout.lane().received.clear();
         checkout.run_script(&format!("@down {{10002}} <Enter> {payment}"));
-        checkout.dispatch(Message::Cash(None));
+        checkout.dispatch(Message::Do(Action::ExactCash));
         let notice = checkout.model.notice.as_ref().map(|notice| notice.kind);
         assert_eq!(notice, Some(NoticeKind::Failed), "{payment}");
         assert_eq!(checkout.model.outbox.len(), 1, "{payment}");
@@ -77,18 +78,17 @@ fn a_payment_applies_only_to_the_total_on_screen() {
 fn a_typed_amount_survives_every_warning() {
     let mut checkout = after("77000071 <Enter>");
     checkout
-        .then("5.00 <F11>", "RefusedScans: card 5.00?")
-        .run_script("<F11>");
+        .then("5.00 <F11>", "each red scan")
+        .run_script("<Ctrl+N> <F11>");
     assert_eq!(checkout.card_amount(), "5.00");
 
     // The soap costs less in cash.
-    let mut checkout = after("{10014} <Enter> 77000071 <Enter>");
+    let mut checkout = after("{10014} <Enter>");
     checkout
-        .then("200.00 <F12>", "LargeCash")
-        .then("<F12>", "RefusedScans")
-        .then("<F12>", "TotalChanged: cash 200.00?");
+        .then("200.00 <F12>", "Confirm ($200.00 for")
+        .then("<Ctrl+Y>", "TotalChanged: cash 200.00?");
     assert_eq!(
-        checkout.then("<F12> <F12>", "ChangeDue").tenders(),
+        checkout.then("<Ctrl+Y>", "ChangeDue").tenders(),
         "cash 200.00"
     );
 }
@@ -96,7 +96,7 @@ fn a_typed_amount_survives_every_warning() {
 #[test]
 fn a_typed_amount_applies_to_other_payment_methods() {
     assert_eq!(
-        after("5.00 !Voucher V-1 <Enter> <Enter>").tenders(),
+        after("5.00 !Voucher V-1 <Enter> <Ctrl+Enter>").tenders(),
         "voucher 5.00"
     );
     assert_eq!(after("5.00 <Ins> <F12>").tenders(), "cash 5.00");
@@ -108,7 +108,7 @@ fn text_that_is_not_an_amount_never_pays_the_total() {
         assert!(!after("").then(script, "not an amount").has_sent_a_tender());
     }
     let mut checkout = after("50");
-    checkout.dispatch(Message::Cash(None));
+    checkout.dispatch(Message::Do(Action::ExactCash));
     assert!(!checkout.then("", "typed 50").has_sent_a_tender());
 }
 
@@ -116,29 +116,32 @@ fn text_that_is_not_an_amount_never_pays_the_total() {
 fn an_implausible_weight_or_price_must_be_confirmed() {
     let mut checkout = as_cashier("");
     checkout
-        .then("4011 <Enter> 4046 <Enter>", "That entry is not valid here")
+        .then(
+            "4011 <Enter> 4046 <Ctrl+Enter>",
+            "That entry is not valid here",
+        )
         .assert_lines(0);
     checkout
-        .then("1.5 <Enter>", "> 1.500 kg Bananas")
-        .then("4131 <Enter> 30 <Enter>", "30 kg for")
-        .then("<Enter>", "> 30.000 kg Apples")
+        .then("<Esc> 1.5 <Ctrl+Enter>", "> 1.500 kg Bananas")
         .then(
-            "{10016} <Enter> 4046.00 <Enter>",
-            "046.00 for Bunch of flowers?",
+            "4131 <Enter> 300 <Ctrl+Enter> <Ctrl+Enter>",
+            "Quantity 300?",
         )
+        .then("<Ctrl+Y>", "> 300.000 kg Apples")
+        .then("{10016} <Enter> 4046.00 <Ctrl+Enter>", "046.00 correct?")
         .assert_lines(2);
 }
 
 #[test]
 fn paying_during_an_approval_asks_first() {
-    let mut checkout = after("10% <F6> <Enter>");
+    let mut checkout = after("10% <F6> <Ctrl+Enter>");
     checkout
         .then("<F11>", "UnfinishedChange: card 12.05?")
         .then("<Esc> 201 <Enter> 2222 <Enter>", "due 11.12");
     assert!(!checkout.has_sent_a_tender());
 
     // Part of a PIN is not an amount.
-    let mut checkout = after("10% <F6> <Enter> 201 <Enter> 22.00 <F11> <Enter>");
+    let mut checkout = after("10% <F6> <Ctrl+Enter> 201 <Enter> 22.00 <F11> <Ctrl+Y>");
     assert_eq!(checkout.card_amount(), "12.05");
     assert!(
         checkout
@@ -150,24 +153,27 @@ fn paying_during_an_approval_asks_first() {
 }
 
 #[test]
-fn every_tender_warns_about_refused_scans() {
+fn no_tender_passes_a_refused_scan() {
     for payment in [
-        "<F12> <F12>",
+        "<Shift+F12>",
         "<F11>",
-        "!GiftCard G-1 <Enter> <Enter>",
-        "!Voucher V-1 <Enter> <Enter>",
-        "!Check 7 <Enter> <Enter>",
-        "!StoreCredit C-1 <Enter> <Enter>",
+        "!GiftCard G-1 <Enter> <Ctrl+Enter>",
+        "!Voucher V-1 <Enter> <Ctrl+Enter>",
+        "!Check 7 <Enter> <Ctrl+Enter>",
+        "!StoreCredit C-1 <Enter> <Ctrl+Enter>",
     ] {
         let mut checkout = after("77000071 <Enter>");
-        assert!(!checkout.then(payment, "RefusedScans").has_sent_a_tender());
-        checkout.then("<Esc>", "not sold: 77000071");
+        assert!(
+            !checkout
+                .then(payment, "not sold: 77000071")
+                .has_sent_a_tender()
+        );
     }
 }
 
 #[test]
 fn dismissing_the_only_scan_leaves_no_sale_open() {
-    for key in ["<F4>", "<Ctrl+Del>"] {
+    for key in ["<F4>", "<Ctrl+N>"] {
         let mut checkout = as_cashier("");
         checkout
             .then("77000071 <Enter>", "not sold: 77000071")
@@ -189,8 +195,8 @@ fn an_item_scanned_after_a_partial_payment_is_not_forgotten() {
     let mut checkout = after("5.00 <F12> {10002} <Enter>");
     assert_eq!(checkout.model.refused_scans().len(), 1);
     checkout
-        .then("<F12>", "RefusedScans")
-        .then("<Esc> !CancelPayment {10002} <Enter>", "Milk");
+        .then("<Shift+F12>", "each red scan")
+        .then("!CancelPayment {10002} <Enter>", "Milk");
     assert_eq!(checkout.model.refused_scans(), []);
 }
 
@@ -200,13 +206,13 @@ fn a_standalone_terminal_is_paid_only_when_the_cashier_confirms() {
     checkout
         .then("20.00 <F11>", "No more than")
         .then("5.00 <F11> <F11> <F12>", "terminal 5.00?")
-        .then("2 <Enter>", "declined 5.00");
+        .then("2 <Enter>", "Declined 5.00");
     assert_eq!(checkout.tenders(), "");
     checkout
-        .then("5.00 <F11> <Enter>", "due 7.05")
+        .then("5.00 <F11> <Ctrl+Enter>", "due 7.05")
         .then("<Ctrl+Del>", "Refund $5.00 (Card (standalone))");
     assert_eq!(
-        checkout.then("<F11> <Enter>", "ChangeDue").tenders(),
+        checkout.then("<F11> <Ctrl+Enter>", "ChangeDue").tenders(),
         "standalone-card 12.05"
     );
 }
@@ -215,7 +221,7 @@ fn a_standalone_terminal_is_paid_only_when_the_cashier_confirms() {
 fn a_standalone_charge_that_cannot_be_recorded_is_not_charged_again() {
     let mut checkout = after("@standalone");
     checkout.then("<F11>", "terminal 12.05?");
-    checkout.run_script("@down <Enter>");
+    checkout.run_script("@down <Ctrl+Enter>");
     let notice = checkout.model.notice.as_ref().unwrap();
     assert!(notice.message.contains("Do not charge the card again"));
 }
@@ -223,7 +229,7 @@ fn a_standalone_charge_that_cannot_be_recorded_is_not_charged_again() {
 #[test]
 fn a_manager_approves_a_refund_above_the_limit_on_unverified_value() {
     let mut checkout = as_cashier(&"!BottleReturn 99*cola <Enter> ".repeat(9));
-    checkout.then("<F12> <Enter>", "PIN of a Manager?");
+    checkout.then("<Shift+F12> <Enter>", "PIN of a Manager?");
 
     checkout.run_script("401 <Enter> 4444 <Enter>");
     assert_eq!(checkout.tenders(), "cash -222.75");
@@ -233,7 +239,7 @@ fn a_manager_approves_a_refund_above_the_limit_on_unverified_value() {
 fn a_scan_waits_for_the_standalone_terminal() {
     after("@standalone")
         .then("<F11> {10002} <Enter>", "terminal 12.05?")
-        .then("<Enter>", "due 1.11");
+        .then("<Ctrl+Enter>", "due 1.11");
 }
 
 #[test]
@@ -242,7 +248,9 @@ fn only_the_stores_payment_types_are_offered() {
     let methods = "methods: Gift card, Voucher, Store credit, On account, Venmo, Price by tender\n";
     checkout.then(&format!("{SALE} <Ins>"), methods);
     assert_eq!(
-        checkout.then("5 <Enter>", "ChangeDue").tenders(),
+        checkout
+            .then("5 <Enter> <Ctrl+Enter>", "ChangeDue")
+            .tenders(),
         "custom:Venmo 12.05"
     );
 }

@@ -10,13 +10,14 @@ use ui::commands::COMMANDS;
 use super::harness::{TestCheckout, as_cashier};
 use crate::scenes::{all_scenes, open_scene};
 
-/// The commands and queries that are available only through the API, each with the reason.
+/// The commands and queries that no key sends, each with the reason.
 const API_ONLY: &[(&str, &str)] = &[
     (
         "return",
         "the window sends `return-lines`, which needs one approval for all lines",
     ),
     ("open-day", "the window starts the day with `open-drawer`"),
+    ("photo", "drawing a tile requests it"),
     ("merge-customers", "the back office does it"),
     ("erase-customer", "the back office does it"),
 ];
@@ -30,29 +31,31 @@ const SCRIPTS: &[&str] = &[
     "{10007} <Enter> 1 <Enter>",
     "{10007} <Enter> 1980-02-29 <Enter>",
     "<F5> eva <Enter> !UnsetCustomer",
-    "<F5> eva <Enter> !PayAccount 5.00 <Enter>",
+    "<F5> eva <Enter> !PayAccount 5.00 <Ctrl+Enter>",
     "<F5> eva <Enter> !Purchases",
     "<F5> eva <Enter> !EditCustomer <Enter> 555 <Enter> <Enter>",
     "<F5> !NewCustomer Ada <Enter> <Enter> <Enter>",
     "{10001} <Enter> 1.00 <F12> !VoidLast 1.00 <F12> !CancelPayment !VoidSale 1 <Enter>",
-    "@cashier {10001} <Enter> 2.50 <F6> <Enter> <Esc> 2.50 <F6> <Enter> 201 <Enter> 2222 <Enter>",
+    "@cashier {10001} <Enter> 2.50 <F6> <Ctrl+Enter> <Esc> 2.50 <F6> <Ctrl+Enter> 201 <Enter> 2222 <Enter>",
     "{10001} <Enter> !Tax 1 <Enter> 1 <Enter> !Note fragile <Enter> !Reprice !SaveQuote <Enter>",
     "{10001} <Enter> <F7> <F7>",
     "{10001} <Enter> <F7> !TakeOver <Enter>",
-    "@cut {10004} <Enter> SPRING:7 <Enter> <F12> <F12> 1 <Enter>",
+    "@cut {10004} <Enter> SPRING:7 <Enter> <Shift+F12> 1 <Enter>",
     "!ConfirmDate 2026-11-27 <Enter> 9.30 <Enter>",
     "@manager !EndOfDay [continue] [review] [commit] [close-day] [continue] [close-store]",
-    "!OpenDrawer 200.00 <Enter> !AssignDrawer 201 <Enter> !NoSale <Enter> !CashDrop 50.00 <Enter> \
-     !PayIn 5.00 <Enter> <Right> <Enter> <Enter> !PayOut 5.00 <Enter> <Right> <Enter> <Enter>",
-    "!ReturnWithoutReceipt 4011 <Enter> <Enter> <Right> <Enter> <Enter>",
+    "!OpenDrawer 200.00 <Ctrl+Enter> !AssignDrawer 201 <Enter> !NoSale <Enter> !CashDrop 50.00 <Ctrl+Enter> \
+     !PayIn 5.00 <Enter> <Right> <Ctrl+Enter> !PayOut 5.00 <Enter> <Right> <Ctrl+Enter>",
+    "!ReturnWithoutReceipt 4011 [reason=reason-wrong-item] [submit]",
     "!BottleReturn {10005} <Enter> !RefundToOtherTender 1 <Enter>",
-    "{10001} <Enter> <F12> <F12> !Print !Email ada@example.com <Enter> !VoidReceipt 1 <Enter>",
-    "77000071 <Enter> !VoidLast",
-    "{10004} <Enter> SPRING <Enter> 10% <F6> <Enter> !VoidLast !VoidLast !ExplainPrice",
+    "{10001} <Enter> <Shift+F12> !Print !Email ada@example.com <Enter> !VoidReceipt 1 <Enter> <Ctrl+Enter>",
+    "77000071 <Enter> !DismissScan",
+    "{10001} <Enter> <Shift+F12> !LastReceipt !RefundAmount 1.00 <Ctrl+Enter>",
+    "@standalone {10001} <Enter> <Shift+F12> !LastReceipt !CorrectTender <Ctrl+Enter>",
+    "{10004} <Enter> SPRING <Enter> 10% <F6> <Ctrl+Enter> !VoidLast !VoidLast !ExplainPrice",
     "{10001} <Enter> !PriceForTender 1 <Enter> !GiftCard G-1 <Enter>",
     "!Stock {10001} <Enter> 12 <Enter> [review] [commit]",
     "!Stock @delivery-note [review] [commit]",
-    "4.50 !CustomAmount <Enter>",
+    "4.50 !CustomAmount <Ctrl+Enter>",
     "!Training !Training",
     "{10001} <Enter> <F11> <Esc>",
     "{10001} <Enter> <F11> @in-doubt !AbandonCardPayment 1 <Enter>",
@@ -116,16 +119,20 @@ fn the_command_table_lists_exactly_the_lane_commands_and_queries() {
 /// keys in the command table. Scanner input is not counted.
 #[rustfmt::skip]
 const KEYSTROKE_BUDGETS: &[(&str, &str, &str, usize)] = &[
-    ("{10001} <Enter>", "!Total !Total", "tender-cash", 2),
+    ("{10001} <Enter>", "!ExactCash", "tender-cash", 1),
+    ("{10001} <Enter>", "2000 !Total", "tender-cash", 5),
     ("{10001} <Enter>", "!Card", "tender", 1),
+    ("", "4011 !Submit 1.5 !Commit", "scan", 9),
+    ("{10001} <Enter>", "10 !Price !Commit", "ask-approval", 4),
+    ("{10001} <Enter> 6035710000000001 <Enter>", "!Commit", "tender", 1),
     ("{10001} <Enter>", "!VoidLine", "void-line", 1),
     ("{10001} <Enter>", "12 !Quantity", "set-quantity", 3),
     ("", "4011 !Submit", "scan", 5),
     ("{10001} <Enter>", "!SuspendOrResume !SuspendOrResume", "resume", 2),
-    // The receipt and the returned item have already been scanned.
-    ("{10001} <Enter> {10002} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "!Submit", "return-lines", 1),
+    // The receipt has been scanned. The count includes the Enter that the scanner types after the item.
+    ("{10001} <Enter> {10002} <Enter> <Shift+F12> 1-000001 <F8>", "!Returns {10002} <Enter> !Submit", "return-lines", 3),
     // A supervisor would then approve the price override by scanning a badge, which takes no keystrokes.
-    ("{10001} <Enter>", "2.50 !Price !Submit", "ask-approval", 6),
+    ("{10001} <Enter>", "2.50 !Price !Commit", "ask-approval", 6),
     ("{10001} <Enter>", "!Customer eva !Submit", "set-customer", 5),
     ("", "4011 !PriceCheck", "price", 5),
 ];

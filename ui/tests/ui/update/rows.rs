@@ -5,17 +5,17 @@ use ui::message::Message;
 use super::harness::{TestCheckout, as_supervisor};
 
 const BREAD_MILK_BREAD: &str = "2*{10001} <Enter> {10002} <Enter> {10001} <Enter>";
-pub const VOID_RETURNED_ROW: &str = "{10001} <Enter> {10001} <Enter> <F12> <F12> 1-000001 <F8> \
+pub const VOID_RETURNED_ROW: &str = "{10001} <Enter> {10001} <Enter> <Shift+F12> 1-000001 <F8> <F8> \
     {10001} <Enter> {10001} <Enter> <Enter> <F4>";
 
 #[test]
 fn an_action_applies_to_the_whole_row() {
     for (action, row, due) in [
-        ("10% <F6> <Enter>", "> 3 Whole", 753),
-        ("2.00 <F6> <Enter>", "> 3 Whole", 600),
+        ("10% <F6> <Ctrl+Enter>", "> 3 Whole", 753),
+        ("2.00 <F6> <Ctrl+Enter>", "> 3 Whole", 600),
         ("2 <F3>", "> 2 Whole", 558),
         ("<F4>", "!Whole wheat bread 500 g\ndue", 0),
-        ("<F4> <F4>", "> 3 Whole", 837),
+        ("<F4> <Ctrl+Z>", "> 3 Whole", 837),
     ] {
         let checkout = as_supervisor(BREAD_MILK_BREAD).after(action);
         checkout.assert_texts(&[row, "1 Milk"]);
@@ -28,7 +28,7 @@ fn an_action_applies_to_the_whole_row() {
 
 #[test]
 fn a_row_of_a_receipt_is_returned_unit_by_unit() {
-    let mut checkout = as_supervisor(BREAD_MILK_BREAD).after("<F12> <F12> 1-000001 <F8>");
+    let mut checkout = as_supervisor(BREAD_MILK_BREAD).after("<Shift+F12> 1-000001 <F8>");
     checkout.check_texts("1 <Enter> 1 <Enter> 1 <Enter>", &["> 3 Whole", "!1 Milk"]);
     assert!(checkout.after("1 <Enter>").model.lines().is_empty());
 
@@ -43,7 +43,7 @@ fn the_receipt_prints_the_rows_of_the_screen() {
         "{10005} <Enter>",
         "2*{10005} <Enter>",
         "4225 <Enter>",
-        "5% <F6> <Enter>",
+        "5% <F6> <Ctrl+Enter>",
     ];
     for history in 0..64 {
         let script = [history / 16, history / 4 % 4, history % 4].map(|step| steps[step]);
@@ -51,7 +51,7 @@ fn the_receipt_prints_the_rows_of_the_screen() {
         let mut shown = checkout.model.sale.clone();
         shown.rows.sort_by_key(|row| row.line.number);
 
-        checkout.run_script("<F12> <F12>");
+        checkout.run_script("<Shift+F12>");
         let receipt = checkout.model.current_receipt().expect("a paid sale");
         assert_eq!(receipt.rows(), shown, "{script:?}");
 
@@ -69,7 +69,7 @@ fn listed(checkout: &TestCheckout) -> Vec<&str> {
 }
 
 #[test]
-fn a_product_is_one_tile_and_then_its_colors_and_ordered_sizes() {
+fn a_product_is_one_tile_and_then_a_grid_of_colors_and_ordered_sizes() {
     for sizes in [
         "XXS XS S M L XL 2XL XXXL",
         "Small Medium Large X-Large",
@@ -84,18 +84,13 @@ fn a_product_is_one_tile_and_then_its_colors_and_ordered_sizes() {
         checkout.set(|it| it.add_cardigan(&imported));
         checkout.run_script("@later");
 
-        let tabs = checkout.model.tile_tabs();
-        let tiles = tabs.iter().flat_map(|(_, tiles)| *tiles);
+        let tiles = checkout.tiles().into_iter();
         let tiles = Vec::from_iter(tiles.filter(|it| it.description.contains("Cardigan")));
         assert_eq!(tiles.len(), 1);
         checkout.dispatch(Message::Sell(tiles[0].code.clone()));
-        assert_eq!(listed(&checkout), ["Navy", "Heather Gray"]);
+        checkout.assert_shows(&format!("Navy, Heather Gray by {}\n", sizes.join(", ")));
 
-        checkout.dispatch(Message::Pick(1));
-        let expected = sizes.iter().map(|size| format!("Heather Gray, {size}"));
-        assert_eq!(listed(&checkout), Vec::from_iter(expected));
-
-        checkout.dispatch(Message::Pick(0));
+        checkout.dispatch(Message::Pick(sizes.len()));
         let line = checkout.model.current_line().expect("a sold variant");
         assert_eq!(line.product_name(), "Merino Wool Shawl Collar Cardigan");
         assert_eq!(line.detail.variant, format!("Heather Gray, {}", sizes[0]));
@@ -106,8 +101,7 @@ fn a_product_is_one_tile_and_then_its_colors_and_ordered_sizes() {
 fn a_search_lists_a_product_once_unless_it_names_an_option() {
     let mut checkout = as_supervisor("@cardigan 2*cardigan");
     assert_eq!(listed(&checkout).len(), 1);
-    checkout.run_script("<Enter> 1 <Enter>");
-    assert!(format!("{:?}", checkout.model.panels).contains("On hand: 2"));
+    checkout.then("<Enter>", "Navy, Heather Gray by M, L");
     checkout.then("1 <Enter>", "2 Merino Wool Shawl Collar Cardigan, Navy, M");
 
     assert_eq!(listed(&checkout.after("cardigan~navy")).len(), 2);

@@ -1,7 +1,7 @@
 //! Tries every kind of scan, from every kind of reader, at every prompt, panel and kind of field.
 
 use ui::commands::{Action, ScreenState as Screen};
-use ui::keys::decode_event;
+use ui::keys::decode_events;
 use ui::message::Message;
 use ui::panel::{ListKind, Panel};
 use ui::payment::PaymentPanel as Pay;
@@ -36,7 +36,9 @@ enum Place<'a> {
     Pin(&'a PinPrompt),
     Payment(&'a Pay),
     Menu,
-    Receipt,
+    Variants,
+    /// A receipt, and whether a return from it has begun.
+    Receipt(bool),
     /// The focused field of a sheet, if there is one.
     Sheet(Option<Kind>),
     /// The same, on a form beside the sale.
@@ -51,7 +53,8 @@ fn place(model: &Model) -> Place<'_> {
             Panel::Pin(prompt) => Place::Pin(prompt),
             Panel::Payment(payment) => Place::Payment(payment),
             Panel::Menu(_) => Place::Menu,
-            Panel::Receipt(_) => Place::Receipt,
+            Panel::Receipt(of) => Place::Receipt(of.is_returning),
+            Panel::Variants(_) => Place::Variants,
         },
         (Screen::Sheet, ..) => {
             let page = model.sheet_page().unwrap();
@@ -93,44 +96,46 @@ places! {
     "RRRRRRURRR" "!Lock" Place::Screen(Screen::Locked),
     "RRRRRRURRT" "20.00 <F12> !SignOut" Place::Screen(Screen::SignIn),
     "WWWWWWRURW" "{10007} <Enter>" Place::Prompt(Missing::Age { .. }),
-    "WWWWWWRWRR" "{10016} <Enter>" Place::Prompt(Missing::Price),
-    "WWWWWWRWRR" "4131 <Enter>" Place::Prompt(Missing::Weight(_)),
+    "WWWWWWRWRW" "{10016} <Enter>" Place::Prompt(Missing::Price),
+    "WWWWWWRWRW" "4131 <Enter>" Place::Prompt(Missing::Weight { .. }),
     "WURUUURWRU" "{10017} <Enter>" Place::Prompt(Missing::Serial),
-    "WURUUURWRU" "20160 <Enter>" Place::Prompt(Missing::GiftCard),
+    "WTTTTTRWRT" "20160 <Enter>" Place::Prompt(Missing::GiftCard { .. }),
     "WURUUURWRU" "20161 <Enter>" Place::Prompt(Missing::Lot),
     "WWWWWWRWRW" "{10018} <Enter>" Place::Prompt(Missing::KitComponent { .. }),
     "WWWWWWRWRW" "@clash 900017 <Enter>" Place::Prompt(Missing::ItemOrCustomer),
     "URUUTRRURR" "<F9>" Place::Menu,
     "URUUTRRRRR" "@cashier !Devices" Place::Pin(PinPrompt::Manager { .. }),
-    "URUUTRURRT" "@cashier 2.00 <F6> <Enter>" Place::Pin(PinPrompt::OwnApproval),
+    "URUUTRURRT" "@cashier 2.00 <F6> <Ctrl+Enter>" Place::Pin(PinPrompt::OwnApproval),
     "URUUTRTRRT" "@cashier @request !Approvals" Place::Pin(PinPrompt::OtherApproval(_)),
     "URUUTRRURR" "<F2>" Place::List(ListKind::Items { .. }),
-    "URUUTRRURR" "@cardigan cardigan <Enter>" Place::List(ListKind::Variants { .. }),
-    "URUUTRRURT" "<F5>" Place::List(ListKind::Customers),
+    "RRRRRRRURR" "@cardigan cardigan <Enter>" Place::Variants,
+    "URUUTRRURR" "<F5>" Place::List(ListKind::Customers),
     "URUUTRRURR" "<F7> {10001} <Enter> <F7> <F7>" Place::List(ListKind::SuspendedSales),
     "URUUTRRURR" "<F7> !TakeOver" Place::List(ListKind::OpenSales),
     "URUUTRRURR" "eva <F5> !Purchases" Place::List(ListKind::Purchases),
     "URUUTRRURR" "4053 <F10>" Place::List(ListKind::Price),
     "URUUTRRURR" "!ExplainPrice" Place::List(ListKind::PriceExplanation),
-    "RRRRRRRURR" "20.00 <F12> 1-000001 <F8>" Place::Receipt,
+    "URUUTRRURR" "20.00 <F12> 1-000001 <F8>" Place::Receipt(false),
     "URUUTRRURR" "<Ins>" Place::Payment(Pay::Methods { .. }),
-    "URUUTRRURR" "3000.00 <F12>" Place::Payment(Pay::Confirm { .. }),
-    "WWRWWWRURR" "@standalone <F11>" Place::Payment(Pay::Standalone { .. }),
-    "URUUTRRURR" "@standalone <F11> 2 <Enter>" Place::Payment(Pay::Declined { .. }),
+    "URUUTRRURR" "{10014} <Enter> <Shift+F12>" Place::Payment(Pay::Confirm { .. }),
+    "WWWWWWRURW" "@standalone <F11>" Place::Payment(Pay::Standalone { .. }),
+    "URUUTRRURR" "@standalone <F11> 2 <Enter>" Place::Payment(Pay::Failed { .. }),
     "URUUTRRRRT" "<F3>" Place::Form(Some(Kind::Amount | Kind::Number | Kind::Count)),
     "RRRRTRRRRR" "!GiftCard" Place::Form(Some(Kind::Text | Kind::Digits | Kind::Search | Kind::Pin)),
     "URUUTRRRRR" "!VoidSale" Place::Form(Some(Kind::Choice(_) | Kind::List(_) | Kind::Toggle) | None),
     "RRTRRRRRRT" "!NewCustomer" Place::Sheet(Some(Kind::Text)),
     "TTRTTTRRRT" "!Items" Place::Sheet(Some(Kind::Search)),
     "TTTTTTRRRT" "!AddItem [barcode]" Place::Sheet(Some(Kind::Digits)),
-    "RRRRRRRRRT" "!CustomAmount" Place::Sheet(Some(Kind::Amount)),
+    "TTTTTTRRRT" "!AddItem [price]" Place::Sheet(Some(Kind::Amount)),
     "TRRRRRRRRT" "!Stock {10001} <Enter> [quantity-1]" Place::Sheet(Some(Kind::Number)),
-    "RRRRRRRRRT" "!CustomAmount [quantity]" Place::Sheet(Some(Kind::Count)),
+    "RRRRRRRRRT" "20.00 <F12> !CountDrawer" Place::Sheet(Some(Kind::Count)),
     "RRRRRRTRRT" "!Employees [add] [pin]" Place::Sheet(Some(Kind::Pin)),
     "RRRRRRRRRR" "!Employees [employee-101] [active]" Place::Sheet(Some(Kind::Toggle)),
     "RRRRRRRRRR" "!Employees [add] [role]" Place::Sheet(Some(Kind::Choice(_))),
-    "RRTRRRRRRR" "!CustomAmount <Tab> <Tab>" Place::Sheet(Some(Kind::List(_))),
+    "TTTTTTRRRT" "!AddItem [price] <Tab>" Place::Sheet(Some(Kind::List(_))),
     "URUUTRRRRR" "<F1>" Place::Sheet(None),
+    "RRRRRRRURR" "4225 <Enter> 20.00 <F12> 1-000001 <F8> <F8>" Place::Receipt(true),
+    "WWWWWWRWRW" "3000.00 <F12>" Place::Prompt(Missing::Confirmation(_)),
 }
 
 /// A scanner that presses the keys of a US keyboard, at a register with this layout.
@@ -271,7 +276,7 @@ fn a_short_label_at_the_cash_keypad_is_an_item() {
 fn input_means_what_the_cashier_meant() {
     for (script, expected) in [
         (
-            "20160 <Enter> {10002} <Enter> G-1 <Enter>",
+            "20160 <Enter> {10002} <Enter> G-1001 <Enter> <Ctrl+Enter>",
             "1 Special 20160\n> 1 Milk",
         ),
         ("@clash 900017 <Enter> 1 <Enter>", "> 1 Special 900017"),
@@ -284,16 +289,19 @@ fn input_means_what_the_cashier_meant() {
         ("m", "Milk 1 l"),
         ("1~l~milk <Enter>", "> 1 Milk"),
         ("@hold 2*whole~bread <Enter> @release", "3 Whole wheat"),
-        ("12.50 <Enter> <Enter>", "> 1 Custom amount\ndue 16.38"),
+        ("12.50 <Enter> <Ctrl+Enter>", "> 1 Custom amount\ndue 16.38"),
         (
-            "@hold {10002} <Enter> 2*1,50 <Enter> @release <Enter>",
+            "@hold {10002} <Enter> 2*1,50 <Enter> @release <Ctrl+Enter>",
             "> 2 Custom amount",
         ),
         ("5 00 <F12>", "change 2.15"),
         ("5. <F12>", "change 2.15"),
-        ("{10016} <Enter> 400 <Enter>", "due 7.18"),
-        ("!CustomAmount 600.00 <Enter>", "Is $600.00 correct?"),
-        ("!CustomAmount 600.00 <Enter> <Enter>", "> 1 Custom amount"),
+        ("{10016} <Enter> 400 <Ctrl+Enter>", "due 7.18"),
+        ("!CustomAmount 600.00 <Ctrl+Enter>", "Is $600.00 correct?"),
+        (
+            "!CustomAmount 600.00 <Ctrl+Enter> <Ctrl+Y>",
+            "> 1 Custom amount",
+        ),
         ("739155 <F10>", "not recognized"),
         ("739155 <F8>", "!739155"),
         ("@cardigan m~navy~cardigan", "Cardigan"),
@@ -319,7 +327,7 @@ fn physical_keys_have_their_us_characters() {
     ];
     for (shift, expected) in [(false, "2y-=];'/"), (true, "@Y_+}:\"?")] {
         let decoded = keys.map(|key| {
-            decode_event(&egui::Event::Key {
+            decode_events(&[egui::Event::Key {
                 key: A,
                 physical_key: Some(key),
                 pressed: true,
@@ -328,7 +336,7 @@ fn physical_keys_have_their_us_characters() {
                     shift,
                     ..Default::default()
                 },
-            })
+            }])
         });
         let expected = Vec::from_iter(expected.chars().map(Message::PhysicalKey));
         assert_eq!(format!("{:?}", decoded.concat()), format!("{expected:?}"));
@@ -359,7 +367,11 @@ fn a_license_answers_the_age_check_whenever_it_arrives() {
 #[test]
 fn a_key_right_after_a_scan_without_a_suffix_does_not_swallow_it() {
     let tile = Message::Sell("4225".to_owned());
-    for key in [Message::Cash(None), Message::Do(Action::Card), tile] {
+    for key in [
+        Message::Do(Action::ExactCash),
+        Message::Do(Action::Card),
+        tile,
+    ] {
         let mut checkout = open("");
         Reader::Us.press_keys(&mut checkout, "{10002}");
         checkout.dispatch(key);

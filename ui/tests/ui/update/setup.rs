@@ -29,7 +29,7 @@ fn a_german_store_gets_its_rates_and_a_warning_about_the_tse() {
         Land: <Deutschland>
         Zeitzone: <Europe/Berlin>
         Regelsatz: <19>
-        Ermäßigt 1: <7>
+        Ermäßigter Satz: <7>
         Das sind die landesweiten Steuersätze von 2026. Prüfen Sie, ob sie für Sie gelten.
         Preise enthalten die Steuer: <on>
         Deutschland schreibt eine zertifizierte Fiskallösung vor (TSE, KassenSichV). Lanemesh unterstützt das noch nicht. Fragen Sie Ihre Steuerberatung, bevor Sie echte Verkäufe kassieren.
@@ -98,14 +98,14 @@ fn the_owners_pin_must_be_strong_and_repeated() {
 fn a_store_can_be_set_up_by_keyboard() {
     let mut checkout = setup(
         "<Enter> <Enter> Germany <Enter> <Shift+Tab> <Enter> Corner <Enter> <Tab> <Tab> <Tab> <Enter> \
-         Ada <Enter> 2580 <Enter> 2580 <Enter> <Shift+Tab> <Shift+Tab> <Enter> <Enter>",
+         Ada <Enter> 2580 <Enter> 2580 <Enter> <Shift+Tab> <Shift+Tab> <Enter> <Ctrl+Enter>",
     );
     checkout.assert_shows("(Devices)");
     let new = checkout.lane().new_store.clone().unwrap();
     assert_eq!((&*new.country, &*new.time_zone), ("DE", "Europe/Berlin"));
     assert!(new.with_sample_data && new.tax_included);
     checkout.then("<Enter>", "W3RF-7KQ2-M9XD-4HBT-ZC6N-8MWA-G5QE");
-    checkout.run_script("<Enter> {10001} <Enter>");
+    checkout.run_script("<Ctrl+Enter> {10001} <Enter>");
     checkout.assert_lines(1);
 }
 
@@ -131,9 +131,9 @@ fn a_card_number_is_refused_at_its_field() {
 }
 
 #[test]
-fn choosing_a_file_opens_the_back_office_after_setup() {
+fn choosing_a_file_leads_to_its_import_after_setup() {
     let script = CREATE_STORE.replace("[next] [next]", "[next] [items-file] [next] [next] [next]");
-    setup(&script).assert_texts(&["# Back office", "import it under Items"]);
+    setup(&script).assert_texts(&["# Import items", "[On a phone or laptop] [On a USB drive]"]);
 }
 
 #[test]

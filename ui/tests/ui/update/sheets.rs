@@ -8,13 +8,13 @@ use super::harness::{TestCheckout, sold_codes};
 fn run(user: &str, script: &str) -> TestCheckout {
     TestCheckout::new()
         .after(user)
-        .after("!OpenDrawer 100.00 <Enter>")
+        .after("!OpenDrawer 100.00 <Ctrl+Enter>")
         .after(script)
 }
 
 #[test]
 fn a_sheet_is_filled_in_and_submitted_by_keyboard() {
-    let script = "!PayIn 12,50 <Enter> <Right> <Right> <Enter> Rnt <Home> <Right> e <Enter>";
+    let script = "!PayIn 12,50 <Enter> <Right> <Right> <Enter> Rnt <Home> <Right> e <Ctrl+Enter>";
     let checkout = run("@supervisor", script);
     let expected = DrawerCommand::PayIn {
         amount: "12.50".to_owned(),
@@ -49,7 +49,7 @@ fn a_scan_neither_becomes_an_amount_nor_presses_a_button() {
         .then("<Shift+Tab> {10001} <Enter>", "That code was not used")
         .assert_received("pay-in", 0);
     assert_eq!(sold_codes(&checkout), [""; 0]);
-    checkout.run_script("<Enter>");
+    checkout.run_script("<Ctrl+Enter>");
     checkout.assert_received("pay-in", 1);
 }
 
@@ -116,7 +116,7 @@ fn field_values_stay_out_of_debug_output() {
 }
 
 const TWO_SALES: &str =
-    "{10001} <Enter> <F12> <F12> {10004} <Enter> {10012} <Enter> <F12> <F12> !Receipts";
+    "{10001} <Enter> <Shift+F12> {10004} <Enter> {10012} <Enter> <Shift+F12> !Receipts";
 
 fn listed(checkout: &TestCheckout) -> Vec<String> {
     let page = checkout.model.sheet_page().unwrap();
@@ -152,8 +152,8 @@ fn a_listed_receipt_can_be_emailed_returned_and_voided() {
     let mut checkout = run("@supervisor", TWO_SALES);
     checkout.run_script("[1-000001] [email] ada@example.com <Enter>");
     checkout.assert_received("email", 1);
-    checkout.then("[return]", "receipt 1-000001, back");
-    checkout.run_script("<Esc> !Receipts [void] [reason=reason-mistake]");
+    checkout.then("[return]", "looking at receipt 1-000001");
+    checkout.run_script("<Esc> !Receipts [void] [reason=reason-mistake] [submit]");
     checkout.assert_received("void-receipt", 1);
 }
 

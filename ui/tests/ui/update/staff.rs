@@ -5,8 +5,8 @@ use ui::message::Message;
 use super::harness::{TestCheckout, as_cashier, as_manager};
 
 const PAY_OUT: &str =
-    "!OpenDrawer 200.00 <Enter> !PayOut [amount=80.00] [reason=reason-bill] [submit]";
-const OVERRIDE: &str = "{10001} <Enter> 2.00 <F6> 1 <Enter>";
+    "!OpenDrawer 200.00 <Ctrl+Enter> !PayOut [amount=80.00] [reason=reason-bill] [submit]";
+const OVERRIDE: &str = "{10001} <Enter> 2.00 <F6> <Ctrl+Enter>";
 const MANAGER_PIN: &str = "401 <Enter> 4444 <Enter>";
 
 fn notice(checkout: &TestCheckout) -> String {
@@ -68,7 +68,7 @@ fn scans_wait_for_the_unlock_but_payments_are_dropped() {
 
 #[test]
 fn refused_scans_are_listed_after_the_unlock() {
-    let receipt = "{10001} <Enter> 20.00 <F12> 1-000001 <F8>";
+    let receipt = "{10001} <Enter> 4225 <Enter> 20.00 <F12> 1-000001 <F8> <F8>";
     let mut checkout = as_cashier(receipt).after("@hold {10002} <Enter> {10007} <Enter>");
     checkout.set(|lane| lane.register.locked = true);
     checkout.run_script("@release 1234 <Enter>");

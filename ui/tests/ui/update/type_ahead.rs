@@ -8,15 +8,15 @@ use super::harness::{as_cashier, as_supervisor};
 /// signed in.
 #[rustfmt::skip]
 const CASES: &[(&str, &str)] = &[
-    ("@hold {10001} <Enter> <F3> 3 <Enter> @release", "> 3 Whole wheat"),
-    ("@hold {10001} <Enter> <F12> 20.00 <Enter> @release <Enter>", "change 17.15"),
+    ("@hold {10001} <Enter> <F3> 3 <Ctrl+Enter> @release", "> 3 Whole wheat"),
+    ("@hold {10001} <Enter> <F12> 20.00 <F12> @release <Ctrl+Y>", "change 17.15"),
     ("{10001} <Enter> @hold 77000071 <Enter> 3 <F3> <F4> @release", "> 1 Whole wheat"),
     ("{10001} <Enter> @hold 20.00 <F12> 6* @release {10002} <Enter>", "> 6 Milk"),
-    ("{10001} <Enter> <F6> <Enter> 10% <Enter> <Enter>", "due 2.57"),
-    ("{10001} <Enter> 2.00 <F6> <Enter> <F4> <F4>", "Enter it again"),
-    ("{10001} <Enter> <F12> <F12> <F8> 1-000001 <Enter>", "receipt 1-000001, back"),
+    ("{10001} <Enter> <F6> 10% <Ctrl+Enter>", "due 2.57"),
+    ("{10001} <Enter> 2.00 <F6> <Ctrl+Enter> <F4> <Ctrl+Z>", "Enter it again"),
+    ("{10001} <Enter> <Shift+F12> <F8> 1-000001 <Enter>", "looking at receipt 1-000001"),
     ("!CountDrawer 12 <Enter> 3", "350.00"),
-    ("{10001} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "receipt 1-000001, back"),
+    ("{10001} <Enter> 4225 <Enter> <Shift+F12> @hold 1-000001 <F8> <F8> {10002} <Enter> @release", "receipt 1-000001, back"),
 ];
 
 #[test]

@@ -10,7 +10,7 @@ use testkit::wording::{assert_plain, technical_detail};
 use ui::commands::{Action, COMMANDS, command_info};
 use ui::contents::ScreenElement;
 use ui::headless::{HeadlessScreen, key_events, scan_events, touch_events};
-use ui::keys::decode_event;
+use ui::keys::decode_events;
 use ui::message::{Effect, Message};
 use ui::panel::Panel;
 use ui::state::Model;
@@ -22,13 +22,18 @@ use crate::scenes::{all_scenes, open_scene};
 /// the search must find its own way into those.
 const SITUATIONS: &[&str] = &[
     "@euros @points-and-ebt @print-jobs @waiting @request @request <F5> eva <Enter>",
-    "@supervisor @print-jobs 4225 <Enter> <F12> <F12>",
+    "@supervisor @print-jobs 4225 <Enter> <Shift+F12>",
     "@supervisor !BottleReturn {10005} <Enter>",
-    "@supervisor 2*4225 <Enter> <F12> <F12> 4225 <Enter>",
+    "@supervisor 2*4225 <Enter> <Shift+F12> 4225 <Enter>",
     "1.00 <F12>",
     "<F11>",
     "<F11> @in-doubt",
     "@nobody",
+    "4011 <Enter> 1.5",
+    "3000.00 <F12>",
+    "<F4>",
+    "77000071 <Enter>",
+    "<F11> @approved-offline <Enter>",
 ];
 
 /// The longest sequence of inputs that may be needed to reach an action.
@@ -51,7 +56,12 @@ const KEYBOARD_NAVIGATION: &[Action] = &[
 ];
 
 /// Actions whose command a control or key sends directly, such as the × next to a tender.
-const SENT_DIRECTLY: [Action; 3] = [Action::VoidLast, Action::CancelCard, Action::ReturnItems];
+const SENT_DIRECTLY: [Action; 4] = [
+    Action::DismissScan,
+    Action::VoidLast,
+    Action::CancelCard,
+    Action::ReturnItems,
+];
 
 /// Draws a frame with these events, and returns the messages of the touched controls.
 fn draw(screen: &mut HeadlessScreen, model: &Model, events: Vec<Event>) -> Vec<Message> {
@@ -118,7 +128,7 @@ fn keystrokes(
                 .filter(|events| is_new(&format!("{events:?} of {}", shown.len()))),
         );
     }
-    let messages = |events: &Vec<Event>| events.iter().flat_map(decode_event).collect();
+    let messages = |events: &Vec<Event>| decode_events(events);
     inputs.iter().map(messages).collect()
 }
 
@@ -144,7 +154,7 @@ fn place(model: &Model) -> String {
 fn replay(situation: &str, messages: &[Message]) -> Model {
     let mut checkout = open_scene(0, Language::English, situation);
     for message in messages {
-        checkout.dispatch_now(message.clone());
+        checkout.dispatch(message.clone());
     }
     // The on-screen keyboard appears only after a touch.
     checkout.after("@touch").model

@@ -4,6 +4,7 @@
 //! `tests/processes/window.rs`.
 
 use egui::accesskit::Live;
+use itertools::Itertools;
 use ui::fit::BANK_CARD_SIZE_MM;
 
 use super::*;
@@ -20,13 +21,26 @@ impl TestWindow {
     /// - any other text, to type it
     #[track_caller]
     pub(super) fn play(&mut self, steps: &str) {
-        for step in steps.split(", ") {
-            let key = if step.len() > 1 {
-                egui::Key::from_name(step)
-            } else {
-                None
-            };
-            match (step.split_at(1), key) {
+        // A button's label may contain the separator.
+        let is_open = |step: &String| step.starts_with('[') && !step.ends_with(']');
+        let steps = steps
+            .split(", ")
+            .map(str::to_owned)
+            .coalesce(|first, next| {
+                if is_open(&first) {
+                    Ok(format!("{first}, {next}"))
+                } else {
+                    Err((first, next))
+                }
+            });
+
+        for step in steps {
+            let step = step.as_str();
+            let keycap = step
+                .trim_start_matches("Ctrl+")
+                .trim_start_matches("Shift+");
+            let is_key = step.len() > 1 && egui::Key::from_name(keycap).is_some();
+            match (step.split_at(1), is_key) {
                 (("+", text), _) => self.assert_shows(text),
                 (("-", text), _) => {
                     assert!(
@@ -41,8 +55,9 @@ impl TestWindow {
                     self.play(&format!("{code}, Enter"));
                 }
                 (("[", label), _) => self.touch(label.trim_end_matches(']')),
-                (_, Some(key)) => {
-                    self.screen.key_press(key);
+                (_, true) => {
+                    let events = ui::headless::key_events(step);
+                    self.screen.input_mut().events.extend(events);
                     self.screen.run();
                 }
                 _ => {
@@ -65,29 +80,29 @@ impl TestWindow {
 plays! {
     TestWindow::signed_in();
     tenders_other_than_cash_are_available: "{10001}, Insert, +Gift card, +Store credit, +On account, +Voucher, F11, +Cancel";
-    returns_suspend_drawer_and_reports_are_available: "{10001}, F12, F12, 1-000001, F8, +Changed their mind, Escape, {10001}, F7, \
+    returns_suspend_drawer_and_reports_are_available: "{10001}, Shift+F12, 1-000001, F8, +Return items, Escape, {10001}, F7, \
         +On hold, F9, [Drawer], +Close drawer, Escape, +End of day, [Manager], +Print X report";
-    a_comma_works_as_the_decimal_separator: "4131, Enter, 1,35, Enter, +1.350 kg, 5,00, F12, +Change due";
+    a_comma_works_as_the_decimal_separator: "4131, Enter, 1,35, Ctrl+Enter, +1.350 kg, 5,00, F12, +Change due";
     a_refused_scan_stays_on_screen:
         "77000071, Enter, 77000088, Enter, {10001}, +Item not found: 77000071, +Item not found: 77000088, \
-         +Whole wheat bread 500 g, [Dismiss], [Dismiss], -Item not found";
+         +Whole wheat bread 500 g, [Dismiss], Ctrl+N, -Item not found";
     a_key_has_the_same_meaning_during_payment: "{10001}, {10002}, F12, F4, +Voided: Milk, -Change due, -Refund";
-    escape_does_not_void_a_tender: "{10001}, F12, 0.50, Enter, 77, Escape, +$2.35, -Refund, -Change due";
-    unlikely_numbers_are_confirmed: "4225, Enter, 4011, F3, +Quantity 4011?, 3000.00, F12, +$3000.00 for";
-    an_approval_request_survives_a_scan: "{10001}, 2.00, F6, Enter, {10002}, +Milk 1 l, [Approve], \
+    escape_does_not_void_a_tender: "{10001}, F12, 0.50, F12, 77, Escape, +$2.35, -Refund, -Change due";
+    unlikely_numbers_are_confirmed: "4225, Enter, 401, F3, +Quantity 401?, Escape, 3000.00, F12, +$3000.00 for";
+    an_approval_request_survives_a_scan: "{10001}, 2.00, F6, Ctrl+Enter, {10002}, +Milk 1 l, [Approve], \
         +$2.00 instead of $2.79";
-    percent_by_touch: "{10001}, [Discount], [1], [0], [Other], +10% off, +Reason: Other";
-    outdated_notices_disappear: "{10001}, 2.00, F6, Enter, +Supervisor approval, 201, Enter, 2222, Enter, \
+    percent_by_touch: "{10001}, [Discount], [1], [0], [Other], [10% off: $2.51 instead of $2.79], +10% off, +Reason: Other";
+    outdated_notices_disappear: "{10001}, 2.00, F6, Ctrl+Enter, +Supervisor approval, 201, Enter, 2222, Enter, \
         -Supervisor approval, F9, [Void sale], [Other], +was voided, {10001}, -was voided";
     a_refund_is_shown_without_a_minus_sign: "F8, [Bottle return], {10005}, +Refund due, F12, -Amount due, -Refund due −, -Refund due -";
     refused_scans_are_dismissed_individually: "77000071, Enter, 77000088, Enter, [Dismiss], -Item not found: 77000071, +Item not found: 77000088";
-    the_selection_moves_to_the_neighboring_line: "{10001}, {10002}, {10003}, Home, F4, 2.00, F6, Enter, \
+    the_selection_moves_to_the_neighboring_line: "{10001}, {10002}, {10003}, Home, F4, 2.00, F6, Ctrl+Enter, \
         +Milk 1 l, +$2.00 instead of $1.09";
     search_names_departments: "[Bakery], F2, milk, +Dairy, -dairy";
     the_price_explanation_names_items_and_promotions: "4225, Enter, F9, [Sale options], [Price details], \
         +Fruit Friday, -fruit-friday, -line 1";
     zero_amounts_are_hidden: "{10001}, +$2.85, -0.00, -deposit, -saved";
-    identical_items_share_a_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, -7.47, F4, +3× Butter, 12, F3, \
+    identical_items_share_a_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, -7.47, Ctrl+Z, +3× Butter, 12, F3, \
         +12× Butter, 1, F3, +1 item, -× Butter, SPRING, Enter, +Coupon SPRING";
     a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
     manager_actions_need_a_managers_pin: "F9, [Manager], [Add a register], +needs a manager's PIN, Escape, \
@@ -96,8 +111,8 @@ plays! {
     text_can_be_entered_by_touch: "{10017}, [ABC], [Shift], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
     ending_training_clears_the_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Manager], [Training], \
         {10001}, 20.00, F12, +Change due, F9, [Manager], [Training], -Change due, -Training mode";
-    a_long_receipt_has_pages: "{10001}, {10002}, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, F12, \
-        F12, 1-000001, F8, -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +returning 1 of 1";
+    a_long_receipt_has_pages: "{10001}, {10002}, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, \
+        Shift+F12, 1-000001, F8, [Return items], -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +returning 1 of 1";
     customer_savings_are_shown: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
     every_tender_can_be_reached: "{10001}, 0.11, F12, 0.22, F12, 0.33, F12, 0.44, F12, 0.55, F12, -0.11, \
         [More payments], +0.11";
@@ -118,7 +133,7 @@ fn a_store_without_employees_starts_setup() {
 fn approvals_and_head_office_lag_do_not_shift_the_layout() {
     let mut window = TestWindow::after("{10001}, [1 2 3]");
     let before = button_bounds(&window);
-    window.play("2.00, F6, Enter, [Keep selling], +Approve");
+    window.play("2.00, F6, Ctrl+Enter, [Keep selling], +Approve");
     assert!(before.is_subset(&button_bounds(&window)));
     let screen_text = window.visible_text();
     assert_eq!(
@@ -135,7 +150,7 @@ fn an_open_exception_is_indicated_without_shifting_the_layout() {
     assert!(before.is_subset(&button_bounds(&window)));
     window.play("[Manager review needed], +needs a manager's PIN, -overspent, Escape");
     window.play(
-        "F9, [Sign out], 401, Enter, 4444, Enter, [Manager review needed], +Open problems: 1",
+        "F9, [Sign out], 401, Enter, 4444, Enter, [Manager review needed], +was $200.00 over",
     );
     window.play("[Back office], +Phone access is off");
     window.set(|state| state.exceptions = 0);

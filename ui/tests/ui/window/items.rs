@@ -22,6 +22,14 @@ plays! {
 }
 
 #[test]
+fn a_product_is_reached_by_its_photo_and_a_grid_with_the_stock() {
+    let mut window = TestWindow::scene("@cashier @sizes @later");
+    window.screen.run_steps(3);
+    assert!(window.model().photos.values().any(Option::is_some));
+    window.play("[Merino Wool Shawl Collar Cardigan], +Heather Gray, +XL, +2 here, +5 away");
+}
+
+#[test]
 fn touching_the_input_line_opens_the_search() {
     let mut window = small_window();
     window.screen.get_by_role(Role::TextInput).click();

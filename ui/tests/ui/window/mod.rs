@@ -36,6 +36,7 @@ mod fit;
 mod items;
 mod payments;
 mod registers;
+mod taps;
 
 use crate::scenes::{all_scenes, open_scene};
 use crate::support;
@@ -175,24 +176,11 @@ impl TestWindow {
 fn a_sale_can_be_completed_by_touch_only() {
     let mut window = TestWindow::scene("@nobody");
     window.play("[1], [0], [1], [Enter], [1], [2], [3], [4], [Enter]");
-    window
-        .play("[Bakery], [Croissant], [Produce], [Bananas], +Weight in kg; Enter reads the scale");
-    window.play("[1], [.], [5], [Enter], +Croissant, +1.500 kg at 1.99 /kg, +$4.08");
-    window.play("[Void item], [Quantity], [3], [Enter], [$5], +Change due, +$0.09, +1 × $0.05");
+    window.play("[Bakery], [Croissant], [Produce], [Bananas], +Weight in kg, -scale");
+    window.play("[1], [.], [5], [Sell 1.500 kg, $2.99], +Croissant, +1.500 kg at 1.99 /kg, +$4.08");
+    window.play("[Void item], [Quantity], [3], [Sell 3 × Croissant, $4.80], [$5], +Change due, +$0.09, +1 × $0.05");
     window.play("[Scan the next customer's first item]");
     window.assert_shows("Scan, or enter a code, a name, or 12×");
-}
-
-#[test]
-fn a_touch_right_after_a_form_opens_is_ignored() {
-    let mut window = TestWindow::after("{10001}, [More]");
-    let context = window.screen.ctx.clone();
-    let void = Message::Do(Action::VoidSale);
-    let checkout = window.screen.state_mut();
-    checkout.handle_message(&context, void);
-    assert!(!checkout.model().is_intentional_touch(&Message::Pick(0)));
-    window.screen.run();
-    window.play("[Customer left], +The sale was voided: Customer left");
 }
 
 #[test]
@@ -398,7 +386,7 @@ const PERMANENT_BUTTONS: [&str; 7] = [
     "Return",
     "Price check",
     "More",
-    "Exact cash",
+    "Cash",
     "Lock",
 ];
 
@@ -411,7 +399,12 @@ fn permanent_buttons_never_move() {
     assert_eq!(before.len(), PERMANENT_BUTTONS.len(), "{before:?}");
     let assert_unmoved = |scene: &str, window: &TestWindow| {
         let now = button_bounds(window);
-        let moved: Vec<_> = before.difference(&now).collect();
+        // The label of a payment key states what it will do.
+        let is_kept = |(label, place): &&(String, _)| {
+            now.iter()
+                .any(|it| it.1 == *place && (it.0 == *label || label == "Cash"))
+        };
+        let moved = Vec::from_iter(before.iter().filter(|button| !is_kept(button)));
         assert!(moved.is_empty(), "{scene}: {moved:?} moved or disappeared");
     };
     for (name, steps) in &all_scenes() {
@@ -419,7 +412,9 @@ fn permanent_buttons_never_move() {
         let model = window.model();
         let fills_window = model.sheet().is_some() || model.is_asking_for_pin();
         // A refund has its own payment keys, and a search by touch needs their room for its keyboard.
-        let replaces_keys = model.balance_due().is_some_and(|due| due.is_negative())
+        // So does a grid of variants, which nothing can be paid past.
+        let replaces_keys = matches!(model.panels.last(), Some(ui::panel::Panel::Variants(_)))
+            || model.balance_due().is_some_and(|due| due.is_negative())
             || model
                 .list()
                 .is_some_and(|list| list.kind.is_search() && model.by_touch);

@@ -152,7 +152,7 @@ fn without_a_printer_the_receipt_itself_is_offered_as_a_qr_code() {
             checkout.handle_message(&context, Message::Do(Action::Submit));
             checkout.poll(&context);
         }
-        window.play("F12, F12, +Scan for your receipt");
+        window.play("Shift+F12, +Scan for your receipt");
         let model = window.model();
         let receipt = model.receipt.as_ref().unwrap();
         let text = receipt_code_text(model, receipt);

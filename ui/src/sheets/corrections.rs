@@ -1,0 +1,143 @@
+//! The forms that correct a finished sale: refunding an amount, and changing the payment type.
+
+use api::ReceiptLookup;
+use model::{Command, DrawerCommand, ReturnCommand, TenderKind};
+
+use super::form::{FormSheet, REASON, Submission, reason, reason_field};
+use crate::panel::ReturnSelection;
+use crate::sheet::{FieldValues, PageBlock, SheetField, Tone};
+use crate::state::Model;
+
+const LINE: &str = "line";
+const AMOUNT: &str = "amount";
+const FROM: &str = "from";
+const TO: &str = "to";
+
+const REFUND_REASONS: &[&str] = &["reason-damaged", "reason-price-match", "reason-other"];
+
+/// Returns the form that refunds an amount for an item that the customer keeps, or the id of a message that says why
+/// there is none.
+pub(crate) fn refund_form(model: &Model, of: &ReturnSelection) -> Result<FormSheet, &'static str> {
+    let found = &of.found;
+    let is_kept = |number| {
+        found
+            .returns
+            .iter()
+            .any(|left| left.line == number && left.returnable_milli > 0)
+    };
+    let lines = found
+        .receipt
+        .sold_lines()
+        .filter(|(line, _)| is_kept(line.number) && !line.is_non_merchandise());
+    let options = Vec::from_iter(lines.map(|(line, total)| {
+        let paid = money::Money::from_minor(total.value_minor(line), model.store_currency());
+        (
+            line.number.to_string(),
+            format!("{} · {}", line.description, model.format_total(paid)),
+        )
+    }));
+    let only = match &options[..] {
+        [] => return Err("notice-nothing-to-refund"),
+        [(number, _)] => number.clone(),
+        _ => String::new(),
+    };
+
+    let receipt = found.name.clone();
+    let build = move |model: &Model, values: &FieldValues| match (
+        values.count(LINE),
+        values.amount(AMOUNT, model),
+    ) {
+        (Some(line), Some(amount)) => {
+            Submission::Command(Command::Return(ReturnCommand::RefundAmount {
+                receipt: receipt.clone(),
+                line,
+                amount,
+                reason: reason(model, values, REFUND_REASONS),
+            }))
+        }
+        _ => Submission::Invalid(AMOUNT, "sheet-value-required"),
+    };
+    let label = |model: &Model, values: &FieldValues| {
+        let amount = values.money(AMOUNT, model.currency()?, model.locale())?;
+        Some(t!(model, "commit-refund-amount", amount = amount))
+    };
+
+    Ok(
+        FormSheet::new(model, "action-refund-amount", "action-refund-amount", build)
+            .beside_sale()
+            .block(SheetField::amount(AMOUNT, model.localize("prompt-amount")).required())
+            .block(SheetField::list(LINE, model.localize("choice-item"), options).required())
+            .side(reason_field(model, REFUND_REASONS))
+            .value(LINE, only)
+            .value(REASON, REFUND_REASONS[0])
+            .commits(label),
+    )
+}
+
+/// Returns the form that changes the payment type of a receipt, or the id of a message that says why there is none.
+pub(crate) fn tender_form(model: &Model, found: &ReceiptLookup) -> Result<FormSheet, &'static str> {
+    let paid = found.receipt.correctable_kinds();
+    let mut accepted = vec![TenderKind::Cash];
+    for types in model.view.iter().map(|view| &view.tenders.types) {
+        accepted.extend(
+            types
+                .standalone_terminal
+                .then_some(TenderKind::StandaloneCard),
+        );
+        accepted.extend(types.custom.iter().cloned().map(TenderKind::Custom));
+    }
+    accepted.retain(|kind| paid != [kind.clone()]);
+    let (Some(from), Some(to)) = (paid.first(), accepted.first()) else {
+        return Err("notice-no-other-tender");
+    };
+
+    let field = |id, label_id, kinds: &[TenderKind]| {
+        let options = kinds
+            .iter()
+            .map(|kind| (kind.to_string(), kind.localize(model.locale())));
+        SheetField::choice(id, model.localize(label_id), options).required()
+    };
+    let kinds = |values: &FieldValues| -> Option<(TenderKind, TenderKind)> {
+        Some((
+            values.text(FROM).parse().ok()?,
+            values.text(TO).parse().ok()?,
+        ))
+    };
+
+    let name = found.name.clone();
+    let build = move |model: &Model, values: &FieldValues| match kinds(values) {
+        Some((from, to)) => Submission::Command(Command::Drawer(DrawerCommand::CorrectTender {
+            receipt: name.clone(),
+            from,
+            to,
+            reason: model.localize("reason-wrong-tender").to_owned(),
+        })),
+        None => Submission::Invalid(TO, "sheet-choice-required"),
+    };
+    let receipt = found.receipt.clone();
+    let label = move |model: &Model, values: &FieldValues| {
+        let (from, to) = kinds(values)?;
+        let amount = receipt.correction(&from, &to)?.to.amount();
+        Some(t!(
+            model,
+            "commit-correct-tender",
+            amount = amount,
+            tender = to.localize(model.locale())
+        ))
+    };
+
+    let note = t!(model, "correct-tender-note", receipt = found.receipt.id);
+    Ok(FormSheet::new(
+        model,
+        "action-correct-tender",
+        "action-correct-tender",
+        build,
+    )
+    .beside_sale()
+    .block(PageBlock::note(note, Tone::Info))
+    .block(field(FROM, "correct-tender-from", &paid))
+    .block(field(TO, "correct-tender-to", &accepted))
+    .value(FROM, from.to_string())
+    .value(TO, to.to_string())
+    .commits(label))
+}

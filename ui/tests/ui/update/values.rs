@@ -1,0 +1,225 @@
+//! Tests that Enter and the scanner only identify things, and that the key which commits a value states the result.
+
+use catalog::Language;
+use ui::message::Message;
+
+use super::harness::{SALE, TestCheckout, as_cashier, as_manager, as_supervisor};
+use crate::scenes::{all_scenes, open_scene};
+use crate::support::{GIFT_CARD, commits_value};
+
+#[test]
+fn enter_and_the_scanner_commit_no_value_on_any_screen() {
+    let inputs = [
+        "", "1", "45", "2500", "4225", "12.50", "{10002}", "77000071", GIFT_CARD,
+    ];
+
+    let mut wrong = Vec::new();
+    for (name, steps) in all_scenes() {
+        for input in inputs {
+            let mut checkout = open_scene(0, Language::English, &steps);
+            checkout.lane().executed.clear();
+            checkout.run_script(&format!(
+                "{input} <Enter> <Enter> @later {input} <Enter> <Enter> <Enter>"
+            ));
+
+            let lane = checkout.lane();
+            let committed = lane
+                .executed
+                .iter()
+                .filter(|command| commits_value(command));
+            wrong.extend(
+                committed.map(|command| format!("{name} after '{input}': {}", command.name())),
+            );
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// The places that ask for a number, each with the key that commits it.
+const VALUE_PLACES: [(&str, &str); 9] = [
+    ("<F12>", "<F12>"),
+    ("<F12>", "<F11>"),
+    ("<F11> @declined", "<F12>"),
+    ("{10016} <Enter>", "<Ctrl+Enter>"),
+    ("<F3>", "<Ctrl+Enter>"),
+    ("<F6>", "<Ctrl+Enter>"),
+    ("!CustomAmount", "<Ctrl+Enter>"),
+    ("6035710000000001 <Enter>", "<Ctrl+Enter>"),
+    ("!Check 7 <Enter>", "<Ctrl+Enter>"),
+];
+
+#[test]
+fn a_produce_code_is_sold_wherever_a_number_is_expected() {
+    let prompts = ["4011 <Enter>", "@gift-cards 20160 <Enter>"];
+    for place in VALUE_PLACES
+        .map(|(place, _)| place)
+        .into_iter()
+        .chain(prompts)
+    {
+        let mut checkout = as_manager(SALE).after(place).after("4225 <Enter>");
+        if checkout.model.prompt.is_some() {
+            checkout.run_script("<Esc>");
+        }
+        checkout.assert_texts(&["> 1 Avocado", "due 13.26", "!typed"]);
+    }
+}
+
+#[test]
+fn a_value_that_is_also_a_code_is_questioned_once() {
+    // No percentage has four digits.
+    for (place, key) in VALUE_PLACES
+        .into_iter()
+        .filter(|(place, _)| *place != "<F6>")
+    {
+        let questioned = || {
+            let mut checkout = as_manager(SALE).after(place);
+            checkout.check_texts(
+                &format!("4225 {key} {key} <Enter>"),
+                &["Avocado): ", "due 12.05"],
+            );
+            checkout
+        };
+
+        let mut checkout = questioned().after("1 <Enter>");
+        if checkout.model.prompt.is_some() {
+            checkout.run_script("<Esc>");
+        }
+        checkout.assert_texts(&["> 1 Avocado", "due 13.26"]);
+
+        questioned().check_texts("<Ctrl+Y>", &["!Avocado"]);
+    }
+}
+
+#[test]
+fn a_produce_code_is_not_taken_for_a_serial_number() {
+    as_cashier("{10017} <Enter> 4225 <Enter>")
+        .then("", "Confirm (Avocado)")
+        .check_texts("1 <Enter> SN-1 <Enter>", &["1 Kettle", "1 Avocado"]);
+}
+
+#[test]
+fn the_amount_of_a_gift_card_is_not_taken_for_its_number() {
+    as_cashier("@gift-cards 20160 <Enter> 2500 <Enter> <Ctrl+Enter>")
+        .then("", "Is 2500 the number on the card?")
+        .check_texts(
+            "<Esc> 6035710000005671 <Enter> <Ctrl+Enter>",
+            &["> 1 Special 20160", "!Prompt"],
+        );
+}
+
+#[test]
+fn an_unknown_barcode_at_the_gift_card_prompt_is_listed() {
+    as_cashier(
+        "@gift-cards 20160 <Enter> 4006381333931 <Enter> 6035710000005671 <Enter> <Ctrl+Enter>",
+    )
+    .assert_texts(&["1 Special 20160", "not sold: 4006381333931"]);
+}
+
+#[test]
+fn two_digits_before_the_discount_key_are_a_percentage() {
+    as_manager(SALE)
+        .check_texts(
+            "10 <F6> <Enter>",
+            &["[10% off: $8.09 instead of $8.99]", "due 12.05"],
+        )
+        .then("<Ctrl+Enter>", "due 11.12")
+        .then("10 <F6>", "already has a discount");
+}
+
+fn scan(checkout: &mut TestCheckout, code: &str) {
+    for character in code.chars() {
+        checkout.wait(5);
+        checkout.dispatch(Message::Typed(character.into()));
+    }
+    checkout.run_script("<Enter>");
+}
+
+#[test]
+fn a_scanned_word_is_not_a_search() {
+    for place in ["", "<F2>", "<F12>"] {
+        let mut checkout = as_cashier(SALE).after(place);
+        scan(&mut checkout, "LEMON");
+        checkout.assert_texts(&["not sold", "!1 Lemon"]);
+    }
+}
+
+#[test]
+fn each_unknown_label_is_settled_by_itself() {
+    let mut checkout = as_cashier(SALE);
+    for label in ["AB-10023", "AB-10077", "AB-10023"] {
+        scan(&mut checkout, label);
+    }
+
+    for left in [3, 2, 1] {
+        assert_eq!(checkout.model.refused_scans().len(), left);
+        checkout
+            .then("<F11>", "each red scan")
+            .run_script("4.00 !CustomAmount <Ctrl+Enter>");
+    }
+    checkout.then("<Shift+F12>", "ChangeDue");
+}
+
+#[test]
+fn a_returned_item_is_matched_by_any_of_its_codes() {
+    as_supervisor("10002 <Enter> 4225 <Enter> <Shift+F12> !LastReceipt <F8>")
+        .then("{10002} <Enter>", "due -1.11");
+}
+
+#[test]
+fn a_receipt_that_was_left_open_returns_nothing() {
+    as_manager("{10001} <Enter> <Shift+F12> !LastReceipt").then("{10001} <Enter>", "due 2.85");
+}
+
+#[test]
+fn an_even_exchange_is_finished_with_one_key() {
+    as_supervisor("{10002} <Enter> 4225 <Enter> <Shift+F12> !LastReceipt <F8>")
+        .then("{10002} <Enter> {10001} <Enter>", "due 1.74")
+        .then("<F4> {10002} <Enter> <F11>", "Nothing is due")
+        .then("<Shift+F12>", "receipt 1-000002");
+}
+
+#[test]
+fn a_product_without_its_variant_is_listed_until_one_is_sold() {
+    as_cashier("@cardigan cardigan <Enter> {10002} <Enter>")
+        .check_texts("<Shift+F12>", &["> 1 Milk", "not sold", "each red scan"])
+        .check_texts("cardigan <Enter> 2 <Enter>", &["Navy, L", "!not sold"]);
+}
+
+#[test]
+fn cash_without_an_amount_never_pays() {
+    as_cashier(SALE).check_texts("500 <F12> @later <F12> <F12>", &["Paying", "due 7.05"]);
+}
+
+#[test]
+fn the_void_key_always_voids() {
+    as_cashier(SALE)
+        .check_texts("{10002} <Enter> <F4> <F4>", &["due 2.85"])
+        .then("<Ctrl+Z> <Ctrl+Z>", "due 13.16");
+}
+
+#[test]
+fn an_amount_is_refunded_for_an_item_that_the_customer_keeps() {
+    as_manager("{10010} <Enter> <Shift+F12> !LastReceipt !RefundAmount")
+        .then("2.00", "Refund $2.00. The customer keeps the item.")
+        .then("<Ctrl+Enter>", "due -2.00");
+}
+
+#[test]
+fn a_manager_corrects_the_payment_type_at_a_cashiers_register() {
+    let mut checkout =
+        as_cashier("@standalone {10010} <Enter> <Shift+F12> !LastReceipt !CorrectTender");
+    checkout
+        .then("", "Record $9.19 as Card")
+        .then("<Ctrl+Enter>", "PIN of a Manager?")
+        .then("401 <Enter> 4444 <Enter>", "is now recorded as Card");
+}
+
+#[test]
+fn more_cannot_stay_in_a_drawer_than_was_counted() {
+    as_manager("!OpenDrawer 100.00 <Ctrl+Enter> !CountDrawer [20.00=5] [review]")
+        .then("[stays=500.00] [commit]", "more than you counted")
+        .check_texts(
+            "[stays=60.00] [commit]",
+            &["Stays in the drawer: $60.00", "Bank deposit: $40.00"],
+        );
+}
