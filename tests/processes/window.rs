@@ -172,7 +172,7 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     screen.press("Tab Tab Tab Return");
     screen.enter(&["Ada", "2580", "2580"]);
     // Choose the sample data, and create the store.
-    screen.press("shift+Tab shift+Tab Return Return");
+    screen.press("shift+Tab shift+Tab Return ctrl+Return");
 
     let view = block_on(wait_for_view(&dir, "the store", |view| {
         view.register.cashier.is_some()
@@ -181,9 +181,9 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     assert_eq!(view.currency.code(), "EUR");
     // Skip the devices and the recovery key.
     sleep(PAUSE);
-    screen.press("Return Return");
+    screen.press("Return ctrl+Return");
 
-    for (sales, payment) in [(1, &["F12", "F12"][..]), (2, &["F11"])] {
+    for (sales, payment) in [(1, &["shift+F12"][..]), (2, &["F11"])] {
         screen.enter(&["4225"]);
         block_on(wait_for_view(&dir, "the scan", |view| {
             view.register.cart.is_some()

@@ -39,6 +39,7 @@ fn play(screen: &mut TestWindow, step: &str) {
         ("+", text) => screen.wait_for(text),
         ("-", text) => screen.wait_until_gone(text),
         ("[", label) => screen.tap_exactly(label.trim_end_matches(']')).skip(PAUSE),
+        _ if step == "Exact" => screen.key("Shift+F12").skip(PAUSE),
         ("^", key) => screen.key(&format!("Ctrl+{key}")).skip(PAUSE),
         _ if step.len() > 1 && Key::from_name(step).is_some() => screen.key(step).skip(PAUSE),
         _ => match step.strip_suffix('!') {
@@ -145,12 +146,14 @@ fn a_manager_continues_without_a_dead_register_from_the_window() {
     let mut store = block_on(start_store(2, false));
     let mut screen = screen(&store.lanes[1]);
     let mut run = |steps: &str| steps.split(", ").for_each(|step| play(&mut screen, step));
-    run("+Sign in, 301!, 1357!, +Nia, 20160!, G-1!, F12, F12, +Paid, 12*16328!, +12 items");
+    run("+Sign in, 301!, 1357!, +Nia, 20160!, G-1001!, ^Enter, Exact, +Paid, 12*16328!, +12 items");
     block_on(store.wait_replicated());
     store.lanes[0].kill();
     run("+Switch on Lane 1, [Registers], [Work without a register], +per register per day");
     run("101!, 4071, [Accept the risk], +The store is working without Lane 1, +Nia");
-    run("Insert, [Gift card], G-1!, +Gift card balance, +$25.00, 5.00!, +20.00 left, F12, +Paid");
+    run(
+        "Insert, [Gift card], G-1001!, +Gift card balance, +$25.00, 5.00, ^Enter, +20.00 left, Exact, +Paid",
+    );
 
     block_on(store.lanes[0].restart());
     block_on(store.wait_connected());

@@ -29,6 +29,7 @@ fn use_every_kind_of_code(store: &TestStore) -> Vec<String> {
         .window(1)
         .scan("20160")
         .scan(GIFT_CARD)
+        .key("Ctrl+Enter")
         .scan(ITEM)
         .wait_for("2 items");
     let sold = block_on(lane.complete_sale("cash"));

@@ -18,7 +18,7 @@ fn open_store(registers: usize) -> (TestStore, TestDevices) {
 
 fn sell(window: &mut TestWindow, code: &str) {
     let before = window.view().register.receipts;
-    window.scan(code).wait_for("1 item").key("F12").key("F12");
+    window.scan(code).wait_for("1 item").key("Shift+F12");
     window.wait_for_view("a receipt", |view| view.register.receipts > before);
 }
 

@@ -24,9 +24,9 @@ use model::Command;
 use tempfile::TempDir;
 use ui::checkout::Checkout;
 use ui::contents::{ScreenElement, find_target};
-use ui::double_tap::DOUBLE_TAP_MS;
 use ui::headless::{HeadlessScreen, SCREEN_SIZE, key_events, save_png, touch_events};
 use ui::state::Model;
+use ui::touch::READING_MS;
 
 use crate::common::*;
 
@@ -337,7 +337,7 @@ impl TestWindow {
         self.wait(&format!("a touch target '{label}'"), |window| {
             window.has_target(label)
         });
-        self.skip(Duration::from_millis(DOUBLE_TAP_MS));
+        self.skip(Duration::from_millis(READING_MS));
         let Some(target) = find_target(&self.elements, label) else {
             panic!("'{label}' disappeared from:\n{}", self.text());
         };
@@ -369,9 +369,6 @@ impl TestWindow {
 
     /// Presses a key, such as `F12`, `Enter`, `Escape`, `Ctrl+P` or `Shift+Tab`.
     pub fn key(&mut self, name: &str) -> &mut TestWindow {
-        if self.model().last_press.is_some() {
-            self.skip(Duration::from_millis(DOUBLE_TAP_MS));
-        }
         self.input(key_events(name))
     }
 

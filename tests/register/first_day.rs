@@ -8,7 +8,7 @@ use harness::processes::Process;
 use tempfile::TempDir;
 use testkit::wording::assert_plain;
 use ui::contents::{ScreenElement, find_target};
-use ui::double_tap::DOUBLE_TAP_MS;
+use ui::touch::READING_MS;
 
 use super::driver::{OWNER_PIN, TestDevices, owner_client};
 use crate::common::*;
@@ -16,7 +16,7 @@ use crate::processes::window::Screen;
 
 const SCREEN_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How long a screen stays unchanged before it is touched. A window ignores earlier touches.
-const SETTLE_TIME: Duration = Duration::from_millis(DOUBLE_TAP_MS + 50);
+const SETTLE_TIME: Duration = Duration::from_millis(READING_MS + 50);
 const CLICK: &str = "click --delay 0 1";
 
 /// `lanemesh lane DIR --window`, started from an empty folder on a display of its own.
@@ -319,7 +319,7 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
         .fill("Lee", "7391")
         .tap(&["Enter", "Bagel"])
         .wait_for("$1.84");
-    second.tap(&["Exact cash"]).wait_for("No change");
+    second.tap(&["Exact cash"]).wait_for("Paid");
 
     first.tap(&["More", "End of day", "Continue", "Review", "Confirm count"]);
     first.tap(&[

@@ -25,10 +25,10 @@ fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
         .wait_for(UNKNOWN)
         .type_by_touch("4.50");
     cashier
-        .tap("Add to sale")
+        .tap("Sell for $4.50")
         .wait_for("$4.88")
         .tap("Exact cash")
-        .wait_for("No change");
+        .wait_for("Paid");
     store.wait_replicated();
     assert_contains!(store.lane(1).run_cli("export", &[]), "custom-amount");
 

@@ -52,10 +52,7 @@ fn a_payment_at_a_dead_register_is_never_replayed() {
         .wait_for("Take over")
         .key("F7")
         .wait_for("Item not found: 77000071");
-    first
-        .tap("Exact cash")
-        .tap("Continue")
-        .wait_for("No change");
+    first.tap("Dismiss").tap("Exact cash").wait_for("Paid");
     store.restart(2, &[]);
     second.wait_until("the lane to give up the sale", |model| {
         !model.disconnected && model.cart().is_none()
@@ -91,7 +88,10 @@ fn a_payment_in_flight_is_looked_up_but_never_executed_late() {
     signal(&store, 1, Signal::Continue);
     window.wait_until("the response", |model| model.in_flight.is_none());
     assert_unpaid(&window);
-    window.tap("Exact cash").wait_for("No change");
+    window
+        .tap("Exact cash")
+        .wait_for("may have been a double tap");
+    window.tap("Exact cash").wait_for("Paid");
 }
 
 #[test]
@@ -119,9 +119,9 @@ fn a_hung_register_looks_down_and_lists_the_scans_that_a_takeover_missed() {
     second.wait_for("This register is down").scan("4225");
     second.wait_for("The last scans are not in the saved sale");
     first.tap("Take over").wait_for("1 item");
-    first.tap("Exact cash").wait_for("No change");
+    first.tap("Exact cash").wait_for("Paid");
     store.restart(2, &[]);
-    second.wait_for("1× not in the sale that another register took over");
+    second.wait_for("Not in the sale that another register took over");
     assert!(second.model().lines().is_empty());
 }
 
@@ -157,19 +157,21 @@ fn a_refund_offers_only_the_tender_that_paid() {
         .sign_in(Role::Supervisor)
         .scan("16328")
         .key("F11")
-        .wait_for("No change");
+        .wait_for("Paid");
     let receipt = receipt_of(&window);
     let total = receipt.totals.total;
     let receipt = receipt.barcode();
     window
         .scan(&receipt)
+        .tap("Return items")
         .wait_for("Changed their mind")
         .screenshot("return-receipt");
     window
         .key("Enter")
         .wait_for(&format!("Card refund ${total}"))
         .screenshot("refund-due");
-    assert_lacks!(window.text(), "Cash refund", "saved");
+    assert_lacks!(window.text(), "Cash refund $", "saved");
+    assert!(!window.model().is_enabled(ui::commands::Action::ExactCash));
     window
         .key("F11")
         .wait_for(&format!("Refunded ${total}"))
@@ -185,25 +187,28 @@ fn stored_value_can_be_scanned_during_payment() {
     window
         .sign_in(Role::Supervisor)
         .scan("20160")
-        .scan("G-1")
+        .scan("G-1001")
+        .tap("Load $25.00")
         .tap("Exact cash");
-    window.wait_for("No change").scan(&format!("10*{AVOCADO}"));
+    window.wait_for("Paid").scan(&format!("10*{AVOCADO}"));
     window
         .type_text("2.00")
         .key("F12")
-        .scan("G-1")
+        .scan("G-1001")
         .wait_for("Gift card balance")
         .screenshot("gift-card");
     assert!(window.model().refused_scans().is_empty());
-    window.key("Enter").wait_for("No change");
+    window.key("Ctrl+Enter").wait_for("Paid");
 
-    window.scan(AVOCADO).tap("Exact cash").wait_for("No change");
+    window.scan(AVOCADO).tap("Exact cash").wait_for("Paid");
     let receipt = receipt_of(&window).barcode();
     window
         .scan(&receipt)
+        .key("F8")
         .tap("Changed their mind")
         .tap("Other payment")
-        .tap("Store credit");
+        .tap("Store credit")
+        .key("Ctrl+Enter");
     window.wait_for("Refunded");
     let tenders = &receipt_of(&window).tenders;
     let [model::Tender::StoreCredit { number, .. }] = &tenders[..] else {
@@ -214,8 +219,8 @@ fn stored_value_can_be_scanned_during_payment() {
         .scan(AVOCADO)
         .scan(&number)
         .wait_for("Store credit")
-        .key("Enter")
-        .wait_for("No change");
+        .key("Ctrl+Enter")
+        .wait_for("Paid");
 }
 
 #[test]
@@ -240,11 +245,35 @@ fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
         .tap("Approved")
         .tap("Other payment")
         .tap("Venmo")
+        .tap("Take $0.98")
         .wait_for("Venmo $0.98");
-    window.tap("Void receipt").tap("Other");
+    window.tap("Void receipt").tap("Other").key("Ctrl+Enter");
     window
         .wait_for("Now refund this where it was paid: Card (standalone) $1.00, Venmo $0.98")
         .screenshot("voided");
+    store.wait_replicated();
+    store.assert_verified();
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_sale_that_was_rung_up_as_cash_is_corrected_to_a_card() {
+    let store = TestStore::start(1);
+    let mut window = store.window(1);
+    store.change_settings(|settings| settings.standalone_terminal = true);
+    window.sign_in(Role::Manager);
+    window.wait_for_view("the new tenders", |view| {
+        view.tenders.types.standalone_terminal
+    });
+    window.scan(AVOCADO).tap("Exact cash").wait_for("Paid");
+
+    let receipt = receipt_of(&window).barcode();
+    window
+        .scan(&receipt)
+        .tap("Change payment type")
+        .tap("Record $0.99")
+        .wait_for("is now recorded as Card");
+    window.scan(&receipt).wait_for("Refund to: Card");
     store.wait_replicated();
     store.assert_verified();
 }

@@ -15,8 +15,7 @@ fn a_receipt_from_another_register_is_found_and_voided() {
     for number in 1..=33 {
         first
             .scan(if number == 1 { "4225" } else { "4046" })
-            .key("F12")
-            .key("F12");
+            .key("Shift+F12");
         first.wait_for_view("the sale is paid", |view| view.register.receipts == number);
     }
     store.wait_replicated();
@@ -30,7 +29,10 @@ fn a_receipt_from_another_register_is_found_and_voided() {
     second.key("Tab").key("End").screenshot("receipts");
     second.type_text(customer.field(catalog::CustomerField::Name));
     second.wait_for("1-000001").wait_until_gone("1-000033");
-    second.tap("Void receipt").tap("Rung up by mistake");
+    second
+        .tap("Void receipt")
+        .tap("Rung up by mistake")
+        .key("Ctrl+Enter");
     second.wait_until("the sheets close", |model| model.sheets.is_empty());
     second
         .key("F8")

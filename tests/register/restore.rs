@@ -36,8 +36,7 @@ fn a_new_register_restores_the_store_and_sells() {
         .sign_in(Role::Cashier)
         .scan(ITEM);
     window
-        .key("F12")
-        .key("F12")
+        .key("Shift+F12")
         .wait_for("-000001")
         .screenshot("restore-sale");
 }

@@ -56,7 +56,7 @@ fn sell(window: &mut TestWindow, codes: &[&str]) -> String {
         .total_due()
         .expect("an open sale")
         .to_string();
-    window.key("F12").key("F12");
+    window.key("Shift+F12");
     window.wait_for_receipt();
     window.key("Escape");
     total
@@ -108,19 +108,27 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
         .tap("Sonstiges")
         .tap("Geschenkkarte")
         .wait_for("Preis");
-    window.scan("25,00").wait_until("a prompt", |model| {
-        model
-            .prompt
-            .iter()
-            .any(|it| it.missing == MissingInput::GiftCard)
-    });
     window
-        .scan("G-1")
+        .type_text("25,00")
+        .key("Ctrl+Enter")
+        .wait_until("a prompt", |model| {
+            model
+                .prompt
+                .iter()
+                .any(|it| matches!(it.missing, MissingInput::GiftCard { .. }))
+        });
+    window
+        .scan("G-1001")
+        .key("Ctrl+Enter")
         .wait_until("the gift card", |model| !model.lines().is_empty());
     assert_eq!(sell(&mut window, &[]), "25.00");
     assert_eq!(sell(&mut window, &["7001", "4225"]), "82.00");
     // The limits for manual discounts outlive the sample offers.
-    window.scan("7001").type_text("10%").key("F6").key("Enter");
+    window
+        .scan("7001")
+        .type_text("10%")
+        .key("F6")
+        .key("Ctrl+Enter");
     window.wait_for("72,00");
     assert_eq!(sell(&mut window, &[]), "72.00");
     window

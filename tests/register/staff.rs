@@ -29,10 +29,7 @@ fn a_three_line_return_asks_for_approval_once() {
     }
     block_on(store.lane(1).pay_cash());
     window.wait_for_receipt();
-    window
-        .type_text("1-000001")
-        .key("F8")
-        .wait_until("the return", |model| !model.panels.is_empty());
+    window.type_text("1-000001").key("F8").tap("Return items");
     window
         .scan("1")
         .scan("2")
