@@ -1,8 +1,10 @@
 //! A clumsy cashier at the real window and a real lane.
 //!
-//! The cashier rings up intended purchases by reading the screen, and adds double taps, hurried scans, stray scans
-//! and PINs, while the lane stalls and dies. Customers must pay what the screen showed, every scan must be sold once
-//! or visibly refused, and no secret may reach the screen, the journal or the log.
+//! The cashier rings up intended purchases by reading the screen, with the scanner, the keys and the tiles. They add
+//! second taps after any delay, hurried and stray scans, PINs, and a produce code at every prompt, while cards are
+//! declined and the lane stalls and dies. Customers must get and pay what was intended, unless the label of a key that
+//! was pressed said otherwise. Every scan must be sold once or visibly refused, and no secret may reach the screen, the
+//! journal or the log.
 //!
 //! Each seed is a shift of 50 sales, so `LANEMESH_SEEDS=0..2000` runs 100,000.
 
@@ -29,7 +31,7 @@ use tracing_subscriber::{filter::Targets, fmt, layer::SubscriberExt};
 use ui::commands::{Action, ScreenState};
 use ui::message::Message;
 use ui::panel::Panel;
-use ui::state::{Model, NoticeKind};
+use ui::state::{ItemPrompt, MissingInput, Model, NoticeKind};
 use window::{SharedScreen, Window};
 
 const SALES_PER_SHIFT: usize = 50;
@@ -51,14 +53,32 @@ const SECRETS: [&str; 7] = [
 ];
 
 /// The first three items are ordinary. The cashier voids `SOAP` and discounts `VASE`, and customers return `SHIRT`.
-const ITEMS: [&str; 11] = [
-    "BREAD", "COLA", "TOWELS", "SOAP", "VASE", "SHIRT", "WINE", "BANANAS", "FLOWERS", "PHONE",
+const ITEMS: [&str; 14] = [
+    "BREAD",
+    "COLA",
+    "TOWELS",
+    "SOAP",
+    "VASE",
+    "SHIRT",
+    "WINE",
+    "BANANAS",
+    "FLOWERS",
+    "PHONE",
     "GIFT",
+    "AVOCADO",
+    "SWEATER-M",
+    "SWEATER-L",
 ];
+/// The avocado's code, which is also a plausible amount.
+const PLU: &str = "4046";
 const PROMOTIONS: &str = "schema = 1
 promotion = [{ id = 'c', name = 'Coupon', total_amount_off = '1.00', coupon = 'SAVE-1' }]";
 
 fn barcode(item: &str) -> String {
+    if item == "AVOCADO" {
+        return PLU.to_owned();
+    }
+
     let digits = 400_638_133_300 + ITEMS.iter().position(|id| *id == item).unwrap() as u64;
     format!("{digits}{}", Gtin::check_digit(digits))
 }
@@ -70,9 +90,24 @@ fn records() -> Vec<Record> {
         item.selling.open_price = id == "FLOWERS";
         item.selling.ask_serial = id == "PHONE";
         item.selling.gift_card = id == "GIFT";
+        if id == "AVOCADO" {
+            item.codes = vec![ItemCode::parse_plu(PLU).unwrap()];
+        }
+        item.selling.variant = id.strip_prefix("SWEATER-").map(|size| {
+            Box::new(catalog::Variant {
+                product: "sweater".into(),
+                name: "sweater".to_owned(),
+                options: vec![("Size".to_owned(), size.to_owned())],
+                position: n as u32,
+            })
+        });
         Record::Item(item)
     });
 
+    let department = Record::Department(catalog::Department {
+        id: "all".into(),
+        name: "Goods".to_owned(),
+    });
     let mut cashier = fixtures::employee("7", "Kim", Role::Manager);
     if let Record::Employee(employee) = &mut cashier {
         PIN.clone_into(&mut employee.pin_hash);
@@ -80,7 +115,7 @@ fn records() -> Vec<Record> {
     Vec::from_iter(
         items
             .chain(Record::promotions(PROMOTIONS).unwrap())
-            .chain([cashier]),
+            .chain([cashier, department]),
     )
 }
 
@@ -92,6 +127,8 @@ struct Article {
     /// The weight, price, serial number or gift card number.
     answer: String,
     scanned_at_ms: u64,
+    /// Whether the code followed other text in the input line, so that the register cannot name it.
+    is_garbled: bool,
     was_refused: bool,
 }
 
@@ -141,6 +178,9 @@ enum Screen {
     SignIn,
     /// A prompt about the item with this name, or a form with this title.
     Question(String),
+    /// A question about a value, and whether it names an item with that code.
+    Doubt(bool),
+    Variants,
     Return,
     RefusedScans,
     Sale,
@@ -150,7 +190,7 @@ enum Screen {
 fn read_screen(model: &Model) -> Screen {
     let is_waiting = model.in_flight.is_some()
         || model.awaited_reply.is_some()
-        || model.payment.gift_card_lookup.is_some()
+        || !model.lookups.is_empty()
         || model.pending_card_request().is_some();
 
     match (model.screen_state(), &model.prompt, model.panels.last()) {
@@ -158,9 +198,18 @@ fn read_screen(model: &Model) -> Screen {
         (ScreenState::Starting, ..) => Screen::Busy,
         (ScreenState::SignIn | ScreenState::Locked, ..) => Screen::SignIn,
         _ if !model.entry.is_empty() => Screen::Other,
+        (
+            _,
+            Some(ItemPrompt {
+                missing: MissingInput::Confirmation(check),
+                ..
+            }),
+            _,
+        ) => Screen::Doubt(check.item.is_some()),
         (_, Some(prompt), _) => Screen::Question(prompt.description.to_uppercase()),
         _ if !model.outbox.is_empty() => Screen::Busy,
-        (.., Some(Panel::Receipt(_))) => Screen::Return,
+        (ScreenState::Panel, _, Some(Panel::Receipt(_))) => Screen::Return,
+        (ScreenState::Panel, _, Some(Panel::Variants(_))) => Screen::Variants,
         (ScreenState::Sheet, ..) => Screen::Question(model.sheet_page().unwrap().title),
         (ScreenState::Panel, ..) => Screen::Other,
         _ if !model.refused_scans().is_empty() => Screen::RefusedScans,
@@ -175,10 +224,18 @@ fn shows_refusal(model: &Model, article: &Article) -> bool {
     // An item that is on an open receipt is returned instead of sold.
     let is_returned = |line: &&Line| line.code == article.code && label(line) == "MISTAKE";
     // The refusal of a coupon or a receipt is a notice, which gives way to the next refusal.
-    let is_listed =
-        |scan: &model::RefusedScan| scan.code == article.code || !ITEMS.contains(&article.name);
+    let is_listed = |scan: &model::RefusedScan| {
+        [article.code.as_str(), article.name].contains(&scan.code.as_str())
+            || (scan.lacks_variant && article.name.starts_with("SWEATER"))
+            || (article.is_garbled && scan.is_unknown)
+            || !ITEMS.contains(&article.name)
+    };
 
     model.notice.iter().any(is_refusal)
+        || (article.code == PLU
+            && model
+                .sheet()
+                .is_some_and(|open| open.error("percent").is_some()))
         || model.lines().iter().any(is_returned)
         || model.refused_scans().iter().any(is_listed)
 }
@@ -190,6 +247,9 @@ struct World {
     /// The articles that have been scanned, but not yet seen on the screen.
     scanned: Vec<Article>,
     bagged: Vec<String>,
+    /// The articles that a second press has added or voided, as the label of its key said.
+    added_twice: Vec<String>,
+    voided_twice: usize,
     /// The payment that the customer holds out, and the balance that the screen showed for it.
     offer: Option<(Payment, i64)>,
     /// The money that has changed hands in this sale.
@@ -238,9 +298,13 @@ impl World {
         shown.retain(|label| label != "MISTAKE");
         let sold = receipt.map_or(Vec::new(), |it| labels(&it.lines, &it.detail.terms));
         shown.extend(sold.clone());
-        for label in &self.bagged {
+        for label in std::mem::take(&mut self.bagged) {
+            if take(&mut shown, &label) {
+                self.bagged.push(label);
+                continue;
+            }
             ensure!(
-                take(&mut shown, label),
+                self.voided_twice > 0,
                 "{label} is in the bag, but not in the sale"
             );
         }
@@ -251,11 +315,20 @@ impl World {
                 self.bagged.push(label);
                 continue;
             }
-            ensure!(article.was_refused, "{label} was neither sold nor refused");
+            ensure!(
+                article.was_refused || self.voided_twice > 0,
+                "{label} was neither sold nor refused"
+            );
             if article.name != "SOAP" && self.paid.is_empty() {
                 self.counter.push(article);
             }
         }
+        for label in std::mem::take(&mut self.added_twice) {
+            if take(&mut shown, &label) {
+                self.bagged.push(label);
+            }
+        }
+        self.voided_twice = 0;
         ensure!(shown.is_empty(), "nobody wanted {shown:?}");
 
         match (receipt, offer) {
@@ -313,6 +386,14 @@ struct Cashier {
     clumsiness: u64,
     /// Whether a secret has been entered since the screen was last idle.
     may_show_secret: bool,
+    /// The last key or touch, unless something has been scanned or typed since.
+    last_press: Option<Press>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Press {
+    Key(Action),
+    Touch(egui::Pos2),
 }
 
 impl Cashier {
@@ -327,6 +408,7 @@ impl Cashier {
     /// Types a code as a scanner does. The lane's updates can arrive in the middle of it.
     async fn scan(&mut self, code: &str) {
         self.may_show_secret |= check_secrets("", code).is_err();
+        self.last_press = None;
         for line in code.lines() {
             self.window.note(format!("scans {line}"));
             let (start, end) = line.split_at(line.len() / 2);
@@ -340,9 +422,50 @@ impl Cashier {
     async fn ring(&mut self, mut article: Article) {
         self.window.note(format!("rings up {}", article.name));
         article.scanned_at_ms = self.window.now_ms();
-        article.was_refused = false;
-        self.scan(&article.code).await;
+        article.is_garbled = !self.window.model().entry.is_empty();
+
+        let (name, code) = (article.name, article.code.clone());
+        // Where a PIN is expected, nobody rings up an item without a barcode.
+        article.was_refused = code == PLU && self.window.model().is_asking_for_pin();
         self.world.scanned.push(article);
+
+        let tile = name.split('-').next().unwrap_or(name).to_lowercase();
+        let is_plain = ITEMS[..3].contains(&name) || ITEMS[11..].contains(&name);
+        if self.uses_touch && is_plain && self.window.has_tile(&tile) {
+            self.press("", None, &tile).await;
+        } else if code == PLU {
+            self.type_produce_code().await;
+        } else {
+            self.scan(&code).await;
+        }
+    }
+
+    /// Types the code without looking at the screen, and sometimes ends it with the wrong key.
+    async fn type_produce_code(&mut self) {
+        let key = *self.rng.pick(&[
+            Action::Submit,
+            Action::Submit,
+            Action::Total,
+            Action::Card,
+            Action::Commit,
+        ]);
+        self.window.note(format!("types {PLU} {key:?}"));
+        self.last_press = None;
+        for digit in PLU.chars() {
+            self.window.key(Message::Typed(digit.into()));
+            self.window.wait(self.rng.between(70, 90)).await;
+        }
+        self.window.key(Message::Do(key));
+
+        // A refusal or a question has a sound, which makes the cashier look up. A payment key also closes a receipt.
+        self.window.wait(50).await;
+        let model = self.window.model();
+        let is_questioned = matches!(read_screen(model), Screen::Doubt(_));
+        for article in &mut self.world.scanned {
+            article.was_refused |= shows_refusal(model, article)
+                || !ITEMS.contains(&article.name)
+                || (is_questioned && article.code == PLU);
+        }
     }
 
     async fn ring_extra_item(&mut self) {
@@ -356,23 +479,40 @@ impl Cashier {
             self.window.key(Message::Typed(text.to_owned()));
         }
         let touches = key.is_none() || (self.uses_touch && !label.is_empty());
-        let place = touches.then(|| self.window.find(label));
+        let press = match key {
+            Some(key) if !touches => Press::Key(key),
+            _ => Press::Touch(self.window.find(label)),
+        };
+        self.window
+            .note(format!("presses {text} {press:?} {label}"));
+        self.window.press(press);
+        self.last_press = Some(press);
 
-        for is_second in [false, true] {
-            if is_second {
-                if !self.chance(20) {
-                    return;
-                }
-                self.window.wait(self.rng.between(30, 400)).await;
-            }
-
+        if self.chance(20) {
             self.window
-                .note(format!("presses {text} {key:?} {label} {place:?}"));
-            match place {
-                Some(place) => self.window.touch(place, is_second),
-                None => self.window.key(Message::Do(key.unwrap())),
-            }
+                .wait(self.rng.between(30, ui::touch::READING_MS - 1))
+                .await;
+            self.press_again(press);
         }
+    }
+
+    /// Repeats a press, which may add or void an item if its key says so, but never pays.
+    fn press_again(&mut self, press: Press) {
+        let labels = match press {
+            Press::Key(Action::VoidLine) => vec!["Void item".to_owned()],
+            Press::Key(_) => Vec::new(),
+            Press::Touch(place) => self.window.labels_at(place),
+        };
+        self.window
+            .note(format!("presses {press:?} again, on {labels:?}"));
+
+        for label in labels {
+            self.world.voided_twice += usize::from(label == "Void item");
+            self.world
+                .added_twice
+                .extend([label.to_uppercase(), format!("SWEATER-{label}")]);
+        }
+        self.window.press(press);
     }
 
     /// Scans or types something that the screen has not asked for.
@@ -388,7 +528,7 @@ impl Cashier {
             .iter()
             .find(|it| it.lines.iter().all(|line| line.item.0 != "SHIRT"));
 
-        let text = match (self.rng.between(0, 8), world.gift_cards.first(), receipt) {
+        let text = match (self.rng.between(0, 10), world.gift_cards.first(), receipt) {
             (0, ..) => BADGE.to_owned(),
             (1, ..) => LICENSE.to_owned(),
             (2, ..) if !takes_text => (*self.rng.pick(&JUNK)).to_owned(),
@@ -401,6 +541,10 @@ impl Cashier {
                     article.was_refused |= !ITEMS.contains(&article.name);
                 }
                 return self.press("", Some(Action::Lock), "").await;
+            }
+            (9 | 10, ..) => {
+                self.uses_touch = false;
+                return self.ring(article("AVOCADO", PLU.to_owned())).await;
             }
             _ => return self.ring_extra_item().await,
         };
@@ -463,7 +607,7 @@ impl Cashier {
         late.was_refused = model
             .refused_scans()
             .iter()
-            .any(|scan| scan.code == late.code);
+            .any(|scan| scan.code == late.code || scan.code == late.name);
         ensure!(
             late.was_refused && model.lines().is_empty(),
             "the scan that missed the takeover is not listed"
@@ -526,14 +670,13 @@ impl Cashier {
             return self.pay().await;
         };
 
-        // Right after a void, the same key would undo it.
         let is_newest = model.selected.is_none() && model.current_line().unwrap().number == line;
-        if !is_newest || model.just_voided_line.is_some() {
+        if !is_newest {
             self.window.key(Message::SelectLine(line));
             self.window.wait(600).await;
         }
         if unwanted.is_none() {
-            return self.press("10%", Some(Action::Price), "Discount").await;
+            return self.press("10", Some(Action::Price), "Discount").await;
         }
         // The lane may be down, so the soap may stay in the sale for now.
         if take(&mut self.world.bagged, "SOAP") {
@@ -571,20 +714,32 @@ impl Cashier {
         let kind = kind.to_owned();
         self.world.offer = Some(((kind.clone(), cents), due));
 
+        // The labels are those of the balance before this scan, so the cashier goes on by keyboard.
         if self.slips(5) {
+            self.uses_touch = false;
             self.ring_extra_item().await;
         }
-        let typed = if cents > 0 && cents != due {
-            Cents(cents).to_string()
-        } else {
-            String::new()
+        let typed = match cents {
+            _ if cents <= 0 || cents == due => String::new(),
+            _ if self.chance(50) => Cents(cents).to_string(),
+            _ => format!("{cents:03}"),
         };
-        match kind.as_str() {
-            "gift-card" => self.scan(&gift_card.unwrap().0).await,
-            "card" => self.press(&typed, Some(Action::Card), "Card").await,
-            _ if due > 0 && cents == due => self.press("", Some(Action::Total), "Exact cash").await,
-            _ => self.press(&typed, Some(Action::Total), "Cash").await,
-        }
+        let (key, label) = match kind.as_str() {
+            "gift-card" => return self.scan(&gift_card.unwrap().0).await,
+            "card" => (Action::Card, "Card".to_owned()),
+            _ if due == 0 => (Action::ExactCash, "Finish".to_owned()),
+            _ if due < 0 => (Action::ExactCash, "Cash refund".to_owned()),
+            _ if cents == due => (Action::ExactCash, "Exact cash".to_owned()),
+            _ if cents < due => (
+                Action::Total,
+                format!("Take ${}, ${} still due", Cents(cents), Cents(due - cents)),
+            ),
+            _ => (
+                Action::Total,
+                format!("Take ${}, change ${}", Cents(cents), Cents(cents - due)),
+            ),
+        };
+        self.press(&typed, Some(key), &label).await;
     }
 
     /// Does what the screen asks for, or leaves a screen that the cashier did not want.
@@ -612,23 +767,47 @@ impl Cashier {
             Screen::Question(name) if name == "WINE" => self.press("", None, "ID checked").await,
             Screen::Question(name) if let Some(answer) = awaited(&name) => {
                 self.window.key(Message::Typed(answer));
-                self.window.wait(300).await;
-                self.press("", Some(Action::Submit), "Enter").await;
+                self.window
+                    .wait(if self.uses_touch { 1_000 } else { 300 })
+                    .await;
+                match name.as_str() {
+                    "PHONE" => self.press("", Some(Action::Submit), "Enter").await,
+                    "GIFT" => self.press("", Some(Action::Commit), "Load").await,
+                    _ => self.press("", Some(Action::Commit), "Sell").await,
+                }
             }
-            Screen::Question(title) if title == "Discount" && world.offer.is_none() => {
-                self.press("", None, "Damaged").await;
+            Screen::Question(title)
+                if title == "Discount"
+                    && world.offer.is_none()
+                    && model.sheet().unwrap().values().text("percent") == "10" =>
+            {
+                self.press("", Some(Action::Commit), "10% off").await;
             }
             Screen::Question(title)
                 if title == "Gift card"
                     && let Some(((kind, cents), due)) = &mut world.offer
-                    && kind == "gift-card" =>
+                    && kind == "gift-card"
+                    && model.sheet().unwrap().values().text("amount").is_empty() =>
             {
                 *due = model.balance_due().unwrap().minor();
                 *cents = world.gift_cards.last().unwrap().1.min(*due);
-                self.press("", Some(Action::Submit), "Enter").await;
+                self.press("", Some(Action::Commit), "Take").await;
+            }
+            Screen::Doubt(true) if awaited("AVOCADO").is_some() => {
+                self.press("", None, "Add avocado").await
+            }
+            Screen::Variants
+                if let Some(size) = world
+                    .scanned
+                    .iter()
+                    .find_map(|it| it.name.strip_prefix("SWEATER-")) =>
+            {
+                self.press("", None, size).await
             }
             Screen::Return if awaited("RETURN").is_some() => {
-                if !has_line("RETURN") {
+                if model.input_target() != ui::target::InputTarget::ReturnedItem {
+                    self.press("", Some(Action::Returns), "Return items").await;
+                } else if !has_line("RETURN") {
                     self.scan(&barcode("SHIRT")).await;
                 } else if self.rng.chance_permille(700) {
                     self.press("", Some(Action::Submit), "Wrong item").await;
@@ -647,8 +826,22 @@ impl Cashier {
                     .map_err(anyhow::Error::msg)?;
 
                 let is_unpaid = world.paid.is_empty() && !model.lines().is_empty();
-                if world.receipts.len() > sales {
+                let has_finished = world.receipts.len() > sales;
+                if has_finished {
                     self.next_customer();
+                }
+
+                // The keys for Exact cash and Card name their payment, so pressing one again is a decision.
+                let is_slip =
+                    |press: &Press| !matches!(press, Press::Key(Action::ExactCash | Action::Card));
+                if let Some(press) = self.last_press.take().filter(is_slip)
+                    && !self.window.asks_to_touch_again()
+                    && self.slips(10)
+                {
+                    self.window
+                        .wait(self.rng.between(0, 1) * self.rng.between(0, 10_000))
+                        .await;
+                    self.press_again(press);
                 } else if self.window.slot.number() == 2 && is_unpaid && self.slips(2) {
                     self.lose_sale().await?;
                 } else {
@@ -672,7 +865,11 @@ impl Cashier {
             let notice = model.notice.as_ref().map_or("", |it| &it.message);
             self.window.note(format!("sees {screen:?} {notice}"));
             for article in &mut self.world.scanned {
-                let is_open = article.name == "RETURN" && screen == Screen::Return;
+                let is_open = match &screen {
+                    Screen::Return => article.name == "RETURN",
+                    Screen::Doubt(_) => article.code == PLU,
+                    _ => false,
+                };
                 article.was_refused |= is_open || shows_refusal(model, article);
             }
             if self.may_show_secret {
@@ -762,6 +959,7 @@ async fn shift(seed: u64, executor: Executor, screen: SharedScreen) {
         uses_touch: false,
         clumsiness: if seed % 4 == 3 { 3 } else { 1 },
         may_show_secret: false,
+        last_press: None,
     };
     let result = cashier.work_shift().await;
     if let Err(why) = result.and_then(|()| check_secrets("log", &std::fs::read_to_string(log)?)) {

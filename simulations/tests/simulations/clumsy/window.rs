@@ -11,6 +11,7 @@ use api::{CommandRequest, LanePort, LaneProblem, Query, RequestId, Update};
 use egui::{Event, Pos2, pos2};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use itertools::Itertools;
 use lane::Lane;
 use model::{CardEvent, Command, SaleEvent};
 use simulations::executor::spawn_in_world;
@@ -19,9 +20,11 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use ui::checkout::Checkout;
 use ui::contents::{ScreenElement, find_target};
-use ui::headless::{HeadlessScreen, touch_events};
+use ui::headless::{HeadlessScreen, SCREEN_SIZE, touch_events};
 use ui::message::Message;
 use ui::state::Model;
+
+use super::Press;
 
 /// How long after it was sent the lane may still start a command other than a scan.
 const COMMAND_DEADLINE: Duration = Duration::from_secs(5);
@@ -201,13 +204,41 @@ impl Window {
         pos2(target.x, target.y)
     }
 
-    /// Touches whatever is at this position. egui finds it in the last frame, which may be out of date.
-    pub fn touch(&mut self, pos: Pos2, needs_frame: bool) {
-        if needs_frame {
-            self.draw(Vec::new());
-        }
+    /// Returns whether a tile is on screen, and nothing else is waiting for the cashier.
+    pub fn has_tile(&mut self, label: &str) -> bool {
+        let model = self.model();
+        let is_idle = !model.is_busy()
+            && model.entry.is_empty()
+            && model.panels.is_empty()
+            && model.prompt.is_none();
+        is_idle
+            && self
+                .draw(Vec::new())
+                .iter()
+                .any(|it| it.touchable && it.label == label && it.x > SCREEN_SIZE.x / 2.0)
+    }
 
-        self.draw(touch_events(pos).into());
+    pub fn asks_to_touch_again(&self) -> bool {
+        let model = self.model();
+        model
+            .notice
+            .iter()
+            .any(|notice| notice.message == model.localize("notice-touch-again"))
+    }
+
+    /// Returns the label of the key at a position. There are several if it is on the border between keys.
+    pub fn labels_at(&mut self, pos: Pos2) -> Vec<String> {
+        let targets = self.draw(Vec::new()).into_iter().filter(|it| it.touchable);
+        let nearest = targets.min_set_by_key(|it| pos.distance(pos2(it.x, it.y)) as u32);
+        nearest.into_iter().map(|it| it.label).collect()
+    }
+
+    /// Presses a key, or touches whatever was at a position in the last frame, which may be out of date.
+    pub fn press(&mut self, press: Press) {
+        match press {
+            Press::Key(action) => self.key(Message::Do(action)),
+            Press::Touch(pos) => drop(self.draw(touch_events(pos).into())),
+        }
     }
 
     /// Lets time pass, and applies the lane's updates as they arrive.
@@ -225,6 +256,15 @@ impl Window {
             ) = &update
             {
                 self.port.0.borrow_mut().unanswered.remove(request_id);
+            }
+            if let Some(Update::CommandResult {
+                result: Err(problem),
+                ..
+            }) = &update
+            {
+                self.store
+                    .timeline
+                    .record_event("window", format!("gets {}", problem.message()));
             }
             match (&update, self.model().view.clone()) {
                 (None, _) => self.updates = None,
