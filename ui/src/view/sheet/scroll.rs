@@ -1,11 +1,12 @@
 //! A scrolling column of blocks. The scroll position depends on the laid-out height, so egui's memory holds
 //! it instead of the model.
 
-use egui::{Id, Rect, Sense, vec2};
+use egui::epaint::RectShape;
+use egui::{Id, Rect, Sense, Shape, Stroke, StrokeKind, vec2};
 
 use super::pen::{Pen, below};
 use crate::sheet::PageBlock;
-use crate::theme::{SPACE_L, SPACE_S};
+use crate::theme::{CORNER_RADIUS, SPACE_L, SPACE_S};
 
 /// The distance of one keyboard scroll step, in points.
 const STEP: f32 = 60.0;
@@ -43,7 +44,8 @@ impl Pen<'_, '_> {
         position.offset = (position.offset + steps as f32 * STEP).clamp(0.0, hidden(position));
         let drawn_offset = position.offset;
 
-        self.c.draw_surface(rect);
+        // The card is painted first, but its height is known only after its blocks.
+        let card = self.c.ui.painter().add(Shape::Noop);
         let clip = self.c.ui.clip_rect();
         self.c.ui.set_clip_rect(viewport);
         self.focus_rect = None;
@@ -53,6 +55,20 @@ impl Pen<'_, '_> {
         let all = groups.iter().copied().flatten();
         position.content_height = self.show_blocks(area, all) + 2.0 * SPACE_L;
         self.c.ui.set_clip_rect(clip);
+
+        let filled = rect.with_max_y(rect.bottom().min(rect.top() + position.content_height));
+        let palette = &self.c.palette;
+        let border = Stroke::new(palette.border_width, palette.divider);
+        self.c.ui.painter().set(
+            card,
+            RectShape::new(
+                filled,
+                CORNER_RADIUS,
+                palette.surface,
+                border,
+                StrokeKind::Inside,
+            ),
+        );
 
         let reveal = (state.focus_moves, viewport.height() as u32);
         if state.focus.is_some()
