@@ -157,7 +157,7 @@ yes = Ja
 
 ## Reasons
 
-reason-shelf-tag = Preis laut Regaletikett
+reason-shelf-tag = Regalpreis
 reason-damaged = Beschädigt
 reason-price-match = Preisangleichung
 reason-other = Sonstiges
@@ -187,9 +187,10 @@ reason-verified = Manuell geprüft
 
 discount-new-price = Neuer Preis
 discount-amount = Nachlass
-discount-item = Dieser Artikel
-discount-sale = Ganzer Verkauf
-discount-saved = Hausrabatt
+discount-by-amount = Betrag
+discount-by-price = Preis
+discount-item = Artikel
+discount-sale = Verkauf
 discount-repeated = Hier gibt es schon einen Rabatt. Der neue kommt hinzu.
 tender-any = Beliebig
 
@@ -873,7 +874,7 @@ payment-total-changed = Zu zahlen sind jetzt { $amount }
 payment-refund-changed = Zu erstatten sind jetzt { $amount }
 payment-total-changed-hint = Es wurde noch nichts kassiert. Den neuen Betrag nennen, dann fortfahren.
 payment-approval-pending = Eine Freigabe steht noch aus
-payment-approval-pending-hint = Die Änderung ist noch nicht in der Summe. „Weiter“ zieht die Anfrage zurück.
+payment-approval-pending-hint = Die Änderung ist noch nicht in der Summe. Wer jetzt kassiert, zieht die Anfrage zurück.
 payment-take-back = { $amount } zurücknehmen
 commit-cash = { $amount } kassieren
 commit-cash-change = { $amount } nehmen, { $change } zurück

@@ -195,9 +195,10 @@ reason-verified = Verified manually
 
 discount-new-price = New price
 discount-amount = Amount off
-discount-item = This item
+discount-by-amount = Amount
+discount-by-price = Price
+discount-item = Item
 discount-sale = Whole sale
-discount-saved = Store discount
 discount-repeated = This already has a discount. The new one comes on top.
 tender-any = Any
 
@@ -884,7 +885,7 @@ payment-total-changed = The amount due is now { $amount }
 payment-refund-changed = The refund is now { $amount }
 payment-total-changed-hint = No payment was taken yet. Tell the customer the new amount, then continue.
 payment-approval-pending = An approval is still pending
-payment-approval-pending-hint = The total does not include the change yet. Continuing withdraws the request.
+payment-approval-pending-hint = The total does not include the change yet. Taking payment withdraws the request.
 payment-take-back = Take back { $amount }
 commit-cash = Take { $amount }
 commit-cash-change = Take { $amount }, change { $change }

@@ -187,9 +187,10 @@ reason-verified = Comprobado a mano
 
 discount-new-price = Precio nuevo
 discount-amount = Importe a restar
-discount-item = Este artículo
-discount-sale = Toda la venta
-discount-saved = Descuento de la tienda
+discount-by-amount = Importe
+discount-by-price = Precio
+discount-item = Artículo
+discount-sale = Venta
 discount-repeated = Ya tiene un descuento. El nuevo se suma.
 tender-any = Cualquiera
 

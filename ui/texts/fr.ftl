@@ -187,9 +187,10 @@ reason-verified = Vérifié manuellement
 
 discount-new-price = Nouveau prix
 discount-amount = Montant déduit
-discount-item = Cet article
-discount-sale = Toute la vente
-discount-saved = Remise du magasin
+discount-by-amount = Montant
+discount-by-price = Prix
+discount-item = Article
+discount-sale = Vente
 discount-repeated = Il y a déjà une remise. La nouvelle s’y ajoute.
 tender-any = Peu importe
 

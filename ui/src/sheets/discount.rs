@@ -32,6 +32,8 @@ pub(crate) struct DiscountSheet {
     pub line: Line,
     /// The text that was typed before the key. Up to two digits are a percentage, and any other amount is a new price.
     pub typed: String,
+    /// The name of the saved discount that was chosen, which is then the reason.
+    pub saved_name: Option<String>,
 }
 
 #[derive(Clone, Copy)]
@@ -68,8 +70,8 @@ impl DiscountSheet {
         (values.text(SCOPE) != WHOLE_SALE).then_some(self.line.number)
     }
 
-    /// Returns the command for a button, or `None` if no change has been entered.
-    fn command(&self, button: &str, model: &Model, values: &FieldValues) -> Option<Command> {
+    /// Returns the command, or `None` if no change has been entered.
+    fn command(&self, model: &Model, values: &FieldValues) -> Option<Command> {
         let line = self.scope(values);
         let discount = |percent, amount, reason| {
             PricingCommand::Discount {
@@ -81,19 +83,10 @@ impl DiscountSheet {
             .into()
         };
 
-        if let Some((_, saved)) = saved_discounts(model).find(|(id, _)| id == button) {
-            let reason = match saved.name.trim() {
-                "" => model.localize("discount-saved"),
-                name => name,
-            };
-            return Some(discount(
-                Some(saved.percent.to_string()),
-                None,
-                reason.to_owned(),
-            ));
-        }
-
-        let reason = reason(model, values, REASONS);
+        let reason = self
+            .saved_name
+            .clone()
+            .unwrap_or_else(|| reason(model, values, REASONS));
         Some(match entered_change(model, values)? {
             Change::Percent(_) => discount(values.number(PERCENT), None, reason),
             Change::Amount(amount) => discount(None, Some(amount.to_string()), reason),
@@ -165,6 +158,18 @@ impl DiscountSheet {
         discounts.any(|discount| discount.line == self.scope(values))
     }
 
+    fn fill_in_saved(&mut self, button: &str, cx: &mut SheetContext<'_>) {
+        let Some((_, saved)) = saved_discounts(cx.model).find(|(id, _)| id == button) else {
+            return;
+        };
+        let percent = saved.percent.to_string();
+        self.saved_name = Some(saved.name.trim().to_owned()).filter(|name| !name.is_empty());
+
+        cx.set(KIND, PERCENT);
+        cx.set(PERCENT, percent);
+        cx.focus(PERCENT);
+    }
+
     fn fill_in_typed(&self, cx: &mut SheetContext<'_>) {
         let typed = self.typed.trim();
         let percent = typed
@@ -193,8 +198,8 @@ impl Sheet for DiscountSheet {
             ("", text("discount-item")),
             (WHOLE_SALE, text("discount-sale")),
         ];
-        let mut kinds = vec![(PERCENT, "%"), (AMOUNT, text("discount-amount"))];
-        kinds.extend(is_for_row.then(|| (PRICE, text("discount-new-price"))));
+        let mut kinds = vec![(PERCENT, "%"), (AMOUNT, text("discount-by-amount"))];
+        kinds.extend(is_for_row.then(|| (PRICE, text("discount-by-price"))));
         let value = match values.text(KIND) {
             PERCENT => SheetField::number(PERCENT, text("prompt-percent")).suffix("%"),
             AMOUNT => SheetField::amount(AMOUNT, text("discount-amount")),
@@ -228,6 +233,10 @@ impl Sheet for DiscountSheet {
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        if matches!(event, SheetEvent::Changed(PERCENT | KIND | REASON)) {
+            self.saved_name = None;
+        }
+
         match event {
             SheetEvent::Opened => self.fill_in_typed(cx),
             SheetEvent::Changed(SCOPE) if cx.text(KIND) == PRICE => cx.set(KIND, PERCENT),
@@ -236,13 +245,14 @@ impl Sheet for DiscountSheet {
             {
                 cx.set(PERCENT, number.to_owned());
             }
-            SheetEvent::Pressed(button) => match self.command(button, cx.model, cx.values()) {
+            SheetEvent::Pressed(SUBMIT) => match self.command(cx.model, cx.values()) {
                 Some(command) => {
                     cx.close();
                     cx.send(command);
                 }
                 None => cx.reject(&cx.values().string(KIND), "sheet-number-invalid"),
             },
+            SheetEvent::Pressed(button) => self.fill_in_saved(button, cx),
             _ => {}
         }
 

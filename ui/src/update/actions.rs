@@ -387,7 +387,14 @@ fn change_price(model: &mut Model) {
         return model.refuse(&Refusal::NoSale);
     };
     let typed = model.entry.take();
-    open_sheet(model, DiscountSheet { line, typed });
+    open_sheet(
+        model,
+        DiscountSheet {
+            line,
+            typed,
+            saved_name: None,
+        },
+    );
 }
 
 /// Suspends the open sale, or resumes a suspended one if no sale is open.

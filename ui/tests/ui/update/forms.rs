@@ -91,10 +91,10 @@ fn touching_another_row_closes_the_form() {
 #[test]
 fn a_discount_is_one_page() {
     for (script, due) in [
-        ("<F6> [10%]", "due 11.12"),
-        ("<F6> [scope=sale] [10%]", "due 10.84"),
+        ("<F6> [10%] [submit]", "due 11.12"),
+        ("<F6> [scope=sale] [10%] [submit]", "due 10.84"),
         ("<F6> [scope=sale] [percent] 10 <Ctrl+Enter>", "due 10.84"),
-        ("2.00 <F6> [10%]", "due 11.12"),
+        ("2.00 <F6> [10%] [submit]", "due 11.12"),
         (
             "<F6> [percent=50] [kind=amount] [amount=1.00] [submit]",
             "due 11.02",
@@ -112,7 +112,7 @@ fn a_discount_is_one_page() {
 #[test]
 fn a_saved_discount_gives_its_name_as_the_reason_and_keeps_to_the_roles_limit() {
     as_cashier(SALE).check_texts(
-        "@staff-discount <F6> [saved-1]",
+        "@staff-discount <F6> [saved-1] [submit]",
         &["PIN of a", "(Staff)", "due 12.05"],
     );
 }
