@@ -1,6 +1,7 @@
 //! Tests that use the back office over HTTP or in headless Chromium, against real lanes and a real head office.
 
 mod access;
+mod attention;
 mod chain;
 mod fixture;
 mod front_ends;
