@@ -171,6 +171,21 @@ fn a_receipt_that_was_left_open_returns_nothing() {
 }
 
 #[test]
+fn receipts_that_are_scanned_during_a_stall_all_open() {
+    let mut checkout = as_cashier("{10001} <Enter> <Shift+F12>");
+    let first = checkout.model.current_receipt().unwrap().barcode();
+    checkout.run_script("{10002} <Enter> <Shift+F12>");
+    let second = checkout.model.current_receipt().unwrap().barcode();
+
+    checkout
+        .then(
+            &format!("@hold {first} <Enter> {second} <Enter> @release"),
+            "looking at receipt 1-000002",
+        )
+        .then("<Esc>", "looking at receipt 1-000001");
+}
+
+#[test]
 fn an_even_exchange_is_finished_with_one_key() {
     as_supervisor("{10002} <Enter> 4225 <Enter> <Shift+F12> !LastReceipt <F8>")
         .then("{10002} <Enter> {10001} <Enter>", "due 1.74")
