@@ -15,6 +15,7 @@ pub mod end_of_day;
 pub(crate) mod enrollment;
 pub(crate) mod exceptions;
 pub mod form;
+mod guide;
 pub(crate) mod help;
 pub(crate) mod item_editor;
 mod item_fields;

@@ -981,6 +981,7 @@ date-invalid = Geben Sie Tag, Monat und das vierstellige Jahr ein.
 date-time-invalid = Geben Sie Stunde und Minuten ein.
 return-without-receipt = Rückgabe ohne Bon
 help-close = Schließen
+help-guide = Anleitung (Englisch)
 
 ## Items, custom amounts, tiles and stock
 

@@ -993,6 +993,7 @@ date-invalid = Enter the day, the month and the full year.
 date-time-invalid = Enter the hour and the minutes.
 return-without-receipt = Return without a receipt
 help-close = Close
+help-guide = Cashier's guide
 
 ## Items, custom amounts, tiles and stock
 

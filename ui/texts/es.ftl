@@ -984,6 +984,7 @@ date-invalid = Introduzca el día, el mes y el año completo.
 date-time-invalid = Introduzca la hora y los minutos.
 return-without-receipt = Devolución sin ticket
 help-close = Cerrar
+help-guide = Guía (en inglés)
 
 ## Items, custom amounts, tiles and stock
 

@@ -984,6 +984,7 @@ date-invalid = Saisissez le jour, le mois et l’année complète.
 date-time-invalid = Saisissez l’heure et les minutes.
 return-without-receipt = Retour sans ticket
 help-close = Fermer
+help-guide = Guide (en anglais)
 
 ## Items, custom amounts, tiles and stock
 

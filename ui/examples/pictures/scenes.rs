@@ -161,6 +161,7 @@ const SCENES: &[(&str, &str)] = &[
     ("devices-scale", "@manager !Devices [scale]"),
     ("devices-mail", "@manager !Devices [mail] @touch"),
     ("help", "<F1>"),
+    ("guide", "... [guide]"),
     ("form-errors", "!OpenDrawer 200.00 <Ctrl+Enter> !PayIn [amount=1x] [submit]"),
     ("form-discard", "!OpenDrawer 200.00 <Ctrl+Enter> !PayIn 5 <Esc>"),
     ("new-customer", "!NewCustomer @touch [name=Ada~Lovelace]"),

@@ -1,5 +1,6 @@
 //! The keyboard reference, which explains what each key does on its own and after digits have been typed.
 
+use super::guide::GuideSheet;
 use crate::commands::{Action, COMMANDS, CommandInfo, Key};
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableRow,
@@ -22,6 +23,8 @@ const STANDARD_KEYS: [Action; 12] = [
     Action::Erase,
     Action::Clear,
 ];
+
+const GUIDE: &str = "guide";
 
 #[derive(Clone)]
 pub(crate) struct HelpSheet;
@@ -68,12 +71,14 @@ impl Sheet for HelpSheet {
         model
             .page("action-help")
             .blocks([columns(&first), columns(&others)])
+            .button(model.button(GUIDE, "help-guide"))
             .button(model.primary_button("close", "help-close").key(Key::F(1)))
             .scans()
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         match event {
+            SheetEvent::Pressed(GUIDE) => cx.open(GuideSheet),
             SheetEvent::Pressed(_) => cx.close(),
             SheetEvent::Scanned(code) => {
                 cx.close();
