@@ -56,7 +56,17 @@ impl Decider<'_> {
             cart: cart.id,
             line: line.number,
         });
-        Ok(events.map(Event::Cart).collect())
+        let mut events = Vec::from_iter(events);
+
+        // The remaining returns may now be worth more. If their units are gone, the payment says so.
+        let mut after = cart.clone();
+        events
+            .iter()
+            .for_each(|event| crate::register::evolve_cart(&mut after, event));
+        if let Ok(valued) = crate::returns::portions::revalue(&after, self.ctx) {
+            events.extend(valued);
+        }
+        Ok(events.into_iter().map(Event::Cart).collect())
     }
 
     fn set_quantity(&self, line: u32, quantity: &str, reason: Option<&str>) -> Decision {
