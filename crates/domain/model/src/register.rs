@@ -213,6 +213,9 @@ pub struct Register {
     /// The number of receipts that had been printed at the latest count.
     #[serde(default, skip_serializing_if = "is_default")]
     pub counted_receipts: u64,
+    /// The number of those receipts that were in earlier drawers than the one counted last.
+    #[serde(default)]
+    pub earlier_receipts: u64,
     /// Whether this lane has not sold, moved cash or closed its day since the latest count.
     #[serde(default, skip_serializing_if = "is_default")]
     pub may_recount: bool,

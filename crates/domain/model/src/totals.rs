@@ -217,9 +217,17 @@ impl Tally {
                 correction,
                 was_counted: true,
                 ..
-            } => self
-                .cash_counted_earlier
-                .accumulate(&correction.cash_minor()),
+            } => {
+                let minor = correction.cash_minor();
+                self.cash_counted_earlier.accumulate(&minor);
+
+                let cash = DrawerKey::Cash(correction.to.amount().currency());
+                self.counts
+                    .entry(cash)
+                    .or_default()
+                    .expected
+                    .accumulate(&minor);
+            }
             DrawerEvent::PrepaymentRefunded { tenders, .. } => {
                 for (kind, amount) in tenders {
                     let sum = self.refunded_prepayments.entry(kind.clone()).or_default();

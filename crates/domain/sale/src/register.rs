@@ -196,7 +196,10 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
                 drawer.assigned = employee.clone();
             }
         }
-        DrawerEvent::DrawerCounted { .. } => {
+        DrawerEvent::DrawerCounted { replaces, .. } => {
+            if replaces.is_none() {
+                register.earlier_receipts = register.counted_receipts;
+            }
             register.drawer = None;
             register.contents = DrawerContents::default();
             register.last_count = event.closing_count().map(Box::new);

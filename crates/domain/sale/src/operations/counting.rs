@@ -70,12 +70,19 @@ fn shortage_minor(pile: &DrawerCount, settings: &Settings) -> i64 {
 }
 
 impl Decider<'_> {
+    /// Returns the last count, unless its drawer has been used again or its day has ended.
+    pub(crate) fn replaceable_count(&self) -> Option<Box<ClosingCount>> {
+        let is_open = |count: &ClosingCount| !self.queries.is_store_closed(&count.day);
+        self.register
+            .last_count
+            .clone()
+            .filter(|count| self.register.may_recount && is_open(count))
+    }
+
     /// Counts the drawer and closes it, or replaces the count that has just closed it. Anything that is not listed
     /// counts as zero.
     pub fn count_drawer(&self, counted: &[CountedCash], stays: Option<&str>) -> Decision {
-        let is_open = |count: &ClosingCount| !self.queries.is_store_closed(&count.day);
-        let replaces = self.register.last_count.clone();
-        let replaces = replaces.filter(|count| self.register.may_recount && is_open(count));
+        let replaces = self.replaceable_count();
         if replaces.is_some() {
             self.require(Permission::CorrectDrawer)?;
         } else {

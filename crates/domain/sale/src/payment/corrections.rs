@@ -48,15 +48,42 @@ impl Decider<'_> {
             .correction(from, to)
             .ok_or(Refusal::NotCorrectable)?;
 
-        let number = sequence_number(&receipt.id);
-        Ok(vec![Event::Drawer(DrawerEvent::TenderCorrected {
+        let is_among = |count| sequence_number(&receipt.id).is_some_and(|number| number <= count);
+        let was_counted = is_among(self.register.counted_receipts);
+        let cash = self.money(correction.cash_minor());
+
+        // A count that can still be replaced is repeated with the right expectation, so that nobody is blamed.
+        let count = self
+            .replaceable_count()
+            .filter(|_| was_counted && !is_among(self.register.earlier_receipts));
+        let corrected = DrawerEvent::TenderCorrected {
             receipt: receipt.id.clone(),
             correction: Box::new(correction),
-            was_counted: number.is_some_and(|number| number <= self.register.counted_receipts),
+            was_counted: was_counted && count.is_none(),
             reason,
-            day: self.today(),
+            day: count
+                .as_ref()
+                .map_or_else(|| self.today(), |count| count.day),
             by: self.operator.id(),
             at: self.now,
-        })])
+        };
+        let recount = count.map(|count| DrawerEvent::DrawerCounted {
+            pieces: Vec::from_iter((!count.counted.is_zero()).then_some((count.counted, 1))),
+            counted: count.counted,
+            expected: count.expected + cash,
+            others: count.others.clone(),
+            stays: count.stays,
+            dropped: count.dropped,
+            day: count.day,
+            replaces: Some(count),
+            by: self.operator.id(),
+            at: self.now,
+        });
+
+        Ok([corrected]
+            .into_iter()
+            .chain(recount)
+            .map(Event::Drawer)
+            .collect())
     }
 }

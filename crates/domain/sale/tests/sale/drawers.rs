@@ -207,21 +207,48 @@ fn closing_the_store_ends_the_day_that_was_traded_and_forgotten_ones() {
 
 #[test]
 fn a_payment_type_that_is_corrected_after_the_count_settles_the_shortage() {
-    let mut lane =
-        lane_after("drawer 200 / sell / count 200x1").with_settings("standalone_terminal = true");
-    lane.run("correct 3-000001 cash standalone-card wrong key / count 200x1");
+    const CORRECT: &str = "correct 3-000001 cash standalone-card wrong key";
 
-    let mut debits = BTreeMap::new();
-    for dated in lane.journal.iter().filter_map(model::Event::postings) {
-        for (account, debit) in dated.postings.iter().flat_map(Posting::debits) {
-            *debits.entry(account.class()).or_insert(0) += debit;
+    // Each case has the steps between the count and the correction, and those after the correction.
+    for (between, after) in [
+        ("", ""),
+        ("", "count 200x1"),
+        ("count 200x1", ""),
+        ("sell", "count 203x1"),
+        ("sell / count 203x1", "count 203x1"),
+    ] {
+        let mut lane = lane_after("drawer 200 / sell / count 200x1")
+            .with_settings("standalone_terminal = true");
+        let steps = [between, CORRECT, after]
+            .into_iter()
+            .filter(|steps| !steps.is_empty())
+            .join(" / ");
+        lane.run(&steps.replace("sell", "scan bread / cash"));
+        assert!(lane.journal.iter().all(|event| event.validate().is_ok()));
+
+        let postings = lane
+            .journal
+            .iter()
+            .filter_map(model::Event::postings)
+            .flat_map(|dated| dated.postings);
+        let postings = Vec::from_iter(postings);
+        for class in [AccountClass::OverShort, AccountClass::Cash] {
+            let debits = postings
+                .iter()
+                .flat_map(Posting::debits)
+                .filter(|(account, _)| account.class() == class);
+            assert_eq!(
+                debits.map(|(_, debit)| debit).sum::<i64>(),
+                0,
+                "{steps}: {class:?}"
+            );
         }
-    }
-    for class in [AccountClass::OverShort, AccountClass::Undeposited] {
+
+        let counts = lane.register.period.counts.values();
         assert_eq!(
-            debits.get(&class).copied().unwrap_or(0),
+            counts.map(|count| count.over_short()).sum::<i64>(),
             0,
-            "{class:?} in {debits:?}"
+            "{steps}"
         );
     }
 }
