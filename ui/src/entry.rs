@@ -108,6 +108,30 @@ impl EntryText {
         (self.burst_keys >= count).then_some(self.last_key_ms)
     }
 
+    /// Removes and returns the text that a person typed before the scanner began, unless it is a quantity for the scan.
+    pub fn take_typed_before_scan(&mut self) -> Option<String> {
+        let typed_chars = self
+            .text
+            .chars()
+            .count()
+            .checked_sub(self.burst_keys)
+            .filter(|count| *count > 0)?;
+        let typed = String::from_iter(self.text.chars().take(typed_chars));
+        let scanned = &self.text[typed.len()..];
+
+        // A stall can split one scan in two, so the rest must be a whole barcode, and the two together must not be.
+        let is_separate = catalog::is_product_code(scanned)
+            && !catalog::is_product_code(&self.text)
+            && parse_item_entry(&self.text).quantity.is_none();
+        if !is_separate {
+            return None;
+        }
+
+        self.text = scanned.to_owned();
+        self.keys = self.keys.chars().skip(typed_chars).collect();
+        Some(typed)
+    }
+
     pub fn erase_last_char(&mut self) {
         self.text.pop();
         self.keys.pop();

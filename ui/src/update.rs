@@ -399,6 +399,9 @@ fn handle_action(model: &mut Model, action: Action) {
     if action == Action::Submit && model.screen_state() == ScreenState::Starting {
         return connection::hold_early_line(model);
     }
+    if action == Action::Submit && enter::submit_scan_after_typing(model) {
+        return;
+    }
     if action == Action::Submit && !enter::end_line(model) {
         return;
     }

@@ -11,9 +11,9 @@ use crate::input::{Input, is_label};
 use crate::message::Sound;
 use crate::numbers::cash_due_to_customer;
 use crate::panel::{ItemPurpose, ListKind, Panel, RowAction};
-use crate::pending::Check;
+use crate::pending::{Check, may_be_code};
 use crate::state::{ItemPrompt, Job, MissingInput, Model, scan_command};
-use crate::target::InputTarget;
+use crate::target::{InputTarget, ValueKind};
 
 pub(super) fn type_text(model: &mut Model, text: &str) {
     let key = model.scanner.key.take();
@@ -22,6 +22,29 @@ pub(super) fn type_text(model: &mut Model, text: &str) {
     } else {
         model.entry.push_keystroke(text, key, model.clock_ms);
     }
+}
+
+/// Submits a barcode that was scanned while other text was waiting in the input line. A value stays there. Returns
+/// whether there was such a scan.
+pub(super) fn submit_scan_after_typing(model: &mut Model) -> bool {
+    let target = model.input_target();
+    if target == InputTarget::Employee || model.may_be_secret(&model.entry) {
+        return false;
+    }
+    let Some(typed) = model.entry.take_typed_before_scan() else {
+        return false;
+    };
+
+    handle_action(model, Action::Submit);
+    match target {
+        InputTarget::Value(ValueKind::Price | ValueKind::Measure(_)) => model.entry.push(&typed),
+        // The text may have been another item's code.
+        InputTarget::Item if is_all_digits(&typed) && may_be_code(&typed) => {
+            model.send(scan_command(typed))
+        }
+        _ => {}
+    }
+    true
 }
 
 /// Classifies the input line at its end, before any screen sees it. Returns whether the screen gets the line,
