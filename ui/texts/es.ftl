@@ -927,6 +927,7 @@ receipts-open = Devolver o corregir
 not-sold-variant = No añadido
 refused-scan-no-variant = { $item }: no se eligió talla ni color.
 refused-scan-not-returned = El ticket se cerró antes de devolver este artículo.
+refused-scan-other-screen = Había otra pantalla abierta. Vuelva a escanearlo.
 refund-key-cash = Devolver efectivo
 refund-key-card = A la tarjeta
 card-maybe-charged = Puede que se haya cobrado a esta tarjeta

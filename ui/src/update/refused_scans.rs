@@ -141,6 +141,22 @@ pub(super) fn record_with_reason(model: &mut Model, code: String, reason_id: &'s
     );
 }
 
+/// Lists an item that was scanned during a sale, on a screen that has no use for it.
+pub(super) fn record_ignored(model: &mut Model, code: &str) {
+    if !model.lines().is_empty() && is_product_code(code) {
+        let reason = model.localize("refused-scan-other-screen").to_owned();
+        list(
+            model,
+            RefusedScan {
+                code: code.to_owned(),
+                reason,
+                is_unknown: false,
+                lacks_variant: false,
+            },
+        );
+    }
+}
+
 /// Adds a scan to the sale's list. The lane decides whether its text may be kept.
 fn list(model: &mut Model, scan: RefusedScan) {
     model.play_sound(Sound::Refused);

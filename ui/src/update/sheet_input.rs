@@ -506,7 +506,10 @@ fn handle_scan(model: &mut Model, page: &Page, input: Input) {
             }
         }
         Input::Typed(_) | Input::Amount(_) if page.is_beside_sale => model.warn("not-an-answer"),
-        Input::Scan(_) | Input::Typed(_) | Input::Amount(_) => model.warn("sheet-scan-ignored"),
+        Input::Scan(code) | Input::Typed(code) | Input::Amount(code) => {
+            super::refused_scans::record_ignored(model, &code);
+            model.warn("sheet-scan-ignored");
+        }
         secret => enter::handle_secret(model, secret),
     }
 }

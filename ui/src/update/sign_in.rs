@@ -75,6 +75,10 @@ fn submit(model: &mut Model) {
         return enter::submit_item(model);
     }
     model.entry.clear();
+    if is_scan {
+        super::refused_scans::record_ignored(model, &text);
+    }
+
     match expected {
         _ if text.is_empty() => {}
         _ if is_badge => use_pin(model, "".into(), Pin(text)),

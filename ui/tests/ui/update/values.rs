@@ -5,7 +5,7 @@ use ui::message::Message;
 
 use super::harness::{SALE, TestCheckout, as_cashier, as_manager, as_supervisor};
 use crate::scenes::{all_scenes, open_scene};
-use crate::support::{GIFT_CARD, commits_value};
+use crate::support::{GIFT_CARD, barcode, commits_value};
 
 #[test]
 fn enter_and_the_scanner_commit_no_value_on_any_screen() {
@@ -140,6 +140,32 @@ fn a_scanned_word_is_not_a_search() {
         let mut checkout = as_cashier(SALE).after(place);
         scan(&mut checkout, "LEMON");
         checkout.assert_texts(&["not sold", "!1 Lemon"]);
+    }
+}
+
+#[test]
+fn a_scan_after_unfinished_typing_is_sold() {
+    for (typing, afterward, other) in [
+        ("4011 <Enter> 1.5", "<Ctrl+Enter>", "1.500 kg Bananas"),
+        ("{10016} <Enter> 400", "<Ctrl+Enter>", "1 Bunch"),
+        ("4225", "", "1 Avocado"),
+        ("2", "", "!not sold"),
+        ("cof", "", "!not sold"),
+        ("<F12> 500", "", "!receipt"),
+    ] {
+        let mut checkout = as_cashier(SALE).after(typing).after("@later");
+        scan(&mut checkout, &barcode("10002"));
+        checkout.check_texts(afterward, &["1 Milk", other]);
+    }
+}
+
+#[test]
+fn an_item_that_a_screen_cannot_take_is_listed() {
+    for (screen, way_back) in [("!Lock", "1234 <Enter>"), ("!NewCustomer", "<Esc>")] {
+        as_cashier(SALE).after(screen).then(
+            &format!("{{10002}} <Enter> {way_back}"),
+            "not sold: 2000000100029",
+        );
     }
 }
 
