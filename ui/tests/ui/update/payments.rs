@@ -69,8 +69,12 @@ fn a_queued_payment_is_dropped_if_the_lane_dies_or_stalls() {
 fn a_payment_applies_only_to_the_total_on_screen() {
     let mut checkout = after("@hold {10002} <Enter> <F11> <F11> @release");
     checkout.then("", "TotalChanged: card 13.16?");
-    assert!(!checkout.has_sent_a_tender());
-    checkout.run_script("<F11>");
+    assert!(
+        !checkout
+            .then("<F11> <Shift+F12>", "TotalChanged")
+            .has_sent_a_tender()
+    );
+    checkout.run_script("<Ctrl+Y>");
     assert_eq!(checkout.card_amount(), "13.16");
 }
 
