@@ -369,7 +369,16 @@ impl TestWindow {
 
     /// Presses a key, such as `F12`, `Enter`, `Escape`, `Ctrl+P` or `Shift+Tab`.
     pub fn key(&mut self, name: &str) -> &mut TestWindow {
-        self.input(key_events(name))
+        // A key that is pressed again at once counts only once.
+        let events = key_events(name);
+        let messages = ui::keys::decode_events(&events);
+        if messages
+            .iter()
+            .any(|message| self.model().is_key_bounce(message))
+        {
+            self.skip(Duration::from_millis(READING_MS));
+        }
+        self.input(events)
     }
 
     /// Types on the physical keyboard.

@@ -4,7 +4,7 @@
 //! much later that comes. The screens keep such keys away from the keys that lead to them, so this rule rarely
 //! applies. It also covers what no layout can foresee, such as a list whose rows move up.
 //!
-//! The keyboard needs no such rule, because no key moves money by being pressed again.
+//! On the keyboard, such a key only has to wait until its new label can have been read.
 
 use crate::commands::Action;
 use crate::message::Message;
@@ -18,10 +18,11 @@ const FINGER_RADIUS: f32 = 24.0;
 /// The least time in which anyone can read a new key, in milliseconds. An earlier touch was not aimed at it.
 pub const READING_MS: u64 = 400;
 
-/// The latest touch, unless a key was pressed or a code was scanned after it.
+/// The latest touch or key press.
 #[derive(Clone, Debug)]
 pub struct Touch {
-    place: [f32; 2],
+    /// `None` for a key of the keyboard.
+    place: Option<[f32; 2]>,
     at_ms: u64,
     message: Message,
     /// Whether the cashier was asked to touch the key again, instead of it being pressed.
@@ -40,7 +41,8 @@ impl Model {
     /// Decides what a touch at `place` does, and remembers it.
     pub(crate) fn judge_touch(&mut self, place: [f32; 2], message: &Message) -> TouchVerdict {
         let is_near = |last: &&Touch| {
-            (last.place[0] - place[0]).hypot(last.place[1] - place[1]) <= FINGER_RADIUS
+            last.place
+                .is_some_and(|[x, y]| (x - place[0]).hypot(y - place[1]) <= FINGER_RADIUS)
         };
         let verdict = match self.last_touch.as_ref().filter(is_near) {
             None => TouchVerdict::Press,
@@ -55,7 +57,7 @@ impl Model {
             (TouchVerdict::Ignore, Some(last)) => last.at_ms = self.clock_ms,
             (_, last) => {
                 *last = Some(Touch {
-                    place,
+                    place: Some(place),
                     at_ms: self.clock_ms,
                     message: message.clone(),
                     was_questioned: verdict == TouchVerdict::Question,
@@ -63,6 +65,26 @@ impl Model {
             }
         }
         verdict
+    }
+
+    /// Returns whether input from the keyboard repeats a key that cannot be undone, too soon to be a decision.
+    pub fn is_key_bounce(&self, message: &Message) -> bool {
+        let is_repeat = |last: &Touch| {
+            last.place.is_none()
+                && matches!((&last.message, message), (Message::Do(one), Message::Do(other)) if one == other)
+                && self.clock_ms < last.at_ms + READING_MS
+        };
+        self.last_touch.as_ref().is_some_and(is_repeat) && self.is_final(message)
+    }
+
+    pub(crate) fn remember_key(&mut self, message: &Message) {
+        // Typed text is not kept, because it may be a PIN.
+        self.last_touch = matches!(message, Message::Do(_)).then(|| Touch {
+            place: None,
+            at_ms: self.clock_ms,
+            message: message.clone(),
+            was_questioned: false,
+        });
     }
 
     /// Returns whether two touches press one key that people tap quickly on purpose, such as a digit or a tile.

@@ -96,8 +96,9 @@ fn handle_input(model: &mut Model, message: Message) {
             TouchVerdict::Ignore => return,
             TouchVerdict::Question => return model.warn("notice-touch-again"),
         },
+        message if model.is_key_bounce(&message) => return,
         message => {
-            model.last_touch = None;
+            model.remember_key(&message);
             message
         }
     };

@@ -140,8 +140,12 @@ impl TestCheckout {
                     .expect(token),
             );
         } else if let Some(name) = between('<', '>') {
+            let key = Message::Do(action_for_key(name).expect(token));
+            if self.model.is_key_bounce(&key) {
+                self.wait(ui::touch::READING_MS);
+            }
             self.keystrokes += 1;
-            self.dispatch(Message::Do(action_for_key(name).expect(token)));
+            self.dispatch(key);
         } else {
             let is_scanned = token.contains('{');
             self.keystrokes += if is_scanned { 0 } else { token.chars().count() };
