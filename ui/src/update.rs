@@ -292,14 +292,19 @@ fn is_typed_ahead(model: &Model) -> bool {
 /// Discards queued line actions that were meant for an item that was then refused. Otherwise, the actions
 /// would apply to the previous line.
 fn discard_line_actions(model: &mut Model) {
-    while let Some(Job::Press {
-        action:
-            Action::Quantity | Action::VoidLine | Action::Price | Action::Submit | Action::Commit,
-        ..
-    }) = model.outbox.front().map(|queued| &queued.job)
-    {
-        model.outbox.pop_front();
-    }
+    let is_line_action = |queued: &mut QueuedJob| match &queued.job {
+        // These digits may be the next item's code.
+        Job::Press {
+            action: Action::Commit,
+            typed,
+        } => !crate::pending::may_be_code(typed),
+        Job::Press { action, .. } => matches!(
+            action,
+            Action::Quantity | Action::VoidLine | Action::Price | Action::Submit
+        ),
+        _ => false,
+    };
+    while model.outbox.pop_front_if(is_line_action).is_some() {}
 }
 
 /// Applies a lane update without cutting a line of input in two. Its second half could pass for an amount.

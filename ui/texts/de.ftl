@@ -905,7 +905,6 @@ prompt-choose-answer = Unten eine Antwort wählen
 prompt-returned-item = Zurückgegebene Artikel scannen oder antippen
 notice-use-payment-key = Enter erfasst nur Artikel. Diesen Betrag kassieren Sie mit Bar (F12) oder Karte (F11).
 notice-use-commit-key = Prüfen Sie die Taste mit dem Ergebnis. Tippen Sie darauf oder drücken Sie Ctrl+Enter.
-notice-nothing-to-commit = Es gibt nichts zu bestätigen. Enter erfasst einen Artikel, F12 kassiert bar.
 notice-not-applied = Nicht ausgeführt: { $what }
 notice-not-a-quantity = Diese Zahl sieht wie ein Code aus. Erfassen Sie für eine solche Menge den Artikel und wählen Sie dann Menge.
 notice-nothing-due = Es ist nichts zu zahlen. Drücken Sie Abschließen (Shift+F12).

@@ -916,7 +916,6 @@ prompt-choose-answer = Choose an answer below
 prompt-returned-item = Scan or tap the items to return
 notice-use-payment-key = Enter only adds items. Press Cash (F12) or Card (F11) to take this amount.
 notice-use-commit-key = Check the key that shows the result, then tap it or press Ctrl+Enter.
-notice-nothing-to-commit = There is nothing to confirm. Enter adds an item, and F12 takes cash.
 notice-not-applied = Not done: { $what }
 notice-not-a-quantity = That number looks like a code. For such a quantity, add the item, then choose Quantity.
 notice-nothing-due = Nothing is due. Press Finish (Shift+F12).

@@ -908,7 +908,6 @@ prompt-choose-answer = Elija una respuesta abajo
 prompt-returned-item = Escanee o toque lo que se devuelve
 notice-use-payment-key = Intro solo añade artículos. Pulse Efectivo (F12) o Tarjeta (F11) para cobrar este importe.
 notice-use-commit-key = Revise la tecla que muestra el resultado y tóquela, o pulse Ctrl+Enter.
-notice-nothing-to-commit = No hay nada que confirmar. Intro añade un artículo y F12 cobra en efectivo.
 notice-not-applied = No se ha hecho: { $what }
 notice-not-a-quantity = Ese número parece un código. Para esa cantidad, añada el artículo y elija Cantidad.
 notice-nothing-due = No hay nada que cobrar. Pulse Finalizar (Shift+F12).

@@ -908,7 +908,6 @@ prompt-choose-answer = Choisissez une réponse ci-dessous
 prompt-returned-item = Scannez ou touchez les articles rendus
 notice-use-payment-key = Entrée n’ajoute que des articles. Appuyez sur Espèces (F12) ou Carte (F11) pour encaisser ce montant.
 notice-use-commit-key = Vérifiez la touche qui affiche le résultat, puis touchez-la ou appuyez sur Ctrl+Enter.
-notice-nothing-to-commit = Il n’y a rien à valider. Entrée ajoute un article et F12 encaisse des espèces.
 notice-not-applied = Non effectué : { $what }
 notice-not-a-quantity = Ce nombre ressemble à un code. Pour une telle quantité, ajoutez l’article, puis choisissez Quantité.
 notice-nothing-due = Il n’y a rien à payer. Appuyez sur Terminer (Shift+F12).

@@ -138,7 +138,8 @@ pub(super) fn commit(model: &mut Model) {
             super::payment_panels::approve_standalone(model)
         }
         _ if model.entry.is_empty() => {}
-        _ => model.warn("notice-nothing-to-commit"),
+        // There is no value to commit, so the text can only be a code.
+        _ => super::handle_action(model, crate::commands::Action::Submit),
     }
 }
 

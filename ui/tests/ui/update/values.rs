@@ -232,6 +232,23 @@ fn cash_without_an_amount_never_pays() {
 }
 
 #[test]
+fn a_bouncing_key_does_not_pay_the_rest() {
+    let mut checkout = as_cashier(SALE).after("200 <F11> @approved");
+    checkout.wait(200);
+    checkout.dispatch(Message::Do(ui::commands::Action::Card));
+    assert!(checkout.model.pending_card_request().is_none());
+}
+
+#[test]
+fn a_code_that_is_ended_with_the_wrong_key_is_sold() {
+    as_cashier(SALE).then("4225 <Ctrl+Enter>", "1 Avocado");
+    as_cashier(SALE).then(
+        "@hold 77000071 <Enter> 4225 <Ctrl+Enter> @release",
+        "1 Avocado",
+    );
+}
+
+#[test]
 fn the_void_key_always_voids() {
     as_cashier(SALE)
         .check_texts("{10002} <Enter> <F4> <F4>", &["due 2.85"])
