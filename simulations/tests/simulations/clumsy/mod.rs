@@ -187,8 +187,16 @@ enum Screen {
     Other,
 }
 
+fn is_searching(model: &Model) -> bool {
+    !model.disconnected
+        && model
+            .list()
+            .is_some_and(|list| list.ticket.is_some() && list.picks_first)
+}
+
 fn read_screen(model: &Model) -> Screen {
     let is_waiting = model.in_flight.is_some()
+        || is_searching(model)
         || model.awaited_reply.is_some()
         || !model.lookups.is_empty()
         || model.pending_card_request().is_some();
@@ -219,7 +227,11 @@ fn read_screen(model: &Model) -> Screen {
 
 fn shows_refusal(model: &Model, article: &Article) -> bool {
     let is_refusal = |notice: &ui::state::Notice| {
-        notice.kind != NoticeKind::Info && model.notice_shown_ms >= article.scanned_at_ms
+        (notice.kind != NoticeKind::Info
+            || notice
+                .message
+                .eq_ignore_ascii_case(&format!("Not added: {}", article.name)))
+            && model.notice_shown_ms >= article.scanned_at_ms
     };
     // An item that is on an open receipt is returned instead of sold.
     let is_returned = |line: &&Line| line.code == article.code && label(line) == "MISTAKE";
@@ -427,6 +439,10 @@ impl Cashier {
         let (name, code) = (article.name, article.code.clone());
         // Where a PIN is expected, nobody rings up an item without a barcode.
         article.was_refused = code == PLU && self.window.model().is_asking_for_pin();
+        // A scan closes a receipt that is only being looked at.
+        for earlier in &mut self.world.scanned {
+            earlier.was_refused |= earlier.name == "RETURN";
+        }
         self.world.scanned.push(article);
 
         let tile = name.split('-').next().unwrap_or(name).to_lowercase();
@@ -872,7 +888,8 @@ impl Cashier {
                 };
                 article.was_refused |= is_open || shows_refusal(model, article);
             }
-            if self.may_show_secret {
+            // Text is in the input line for as long as it is being searched for.
+            if self.may_show_secret && !is_searching(model) {
                 self.may_show_secret = screen == Screen::Busy;
                 check_secrets("screen", &self.window.text())?;
             }
