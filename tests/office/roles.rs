@@ -25,7 +25,10 @@ const GRANTS: [Grant; 4] = [
         role: None,
         queries: r#"WA items {"text":"x"}
             W products {"text":"x"}
-            W variants {"choice":{"product":"x","chosen":[]}}
+            W variants {"product":"x"}
+            W browse {"category":"x","start":0}
+            W match-lines {"code":"x","lines":[]}
+            W other-stock {"codes":[]}
             W catalog-items {"text":"x"}
             W item {"code":"x"}
             W tiles
@@ -61,7 +64,7 @@ const GRANTS: [Grant; 4] = [
             W receipts {"search":{"text":"x"}}
             WA email {"receipt":"x","to":""}
             WA back-office {"request":{"type":"status"}}
-            B photo {"digest":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0]}
+            WB photo {"digest":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0]}
             B stock {"task":{"Post":{"sheet":"x","zeroes_uncounted":false}}}
             B save-customer {"customer":"x","is_new":false,"fields":{}}"#,
         paths: "/ /help /more /sign-out /kiosk/activity /devices /devices/revoke /devices/authority.crt /scan
