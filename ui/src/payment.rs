@@ -89,6 +89,10 @@ impl PaymentAttempt {
         self.with == Some(PaymentMethod::StandaloneCard)
     }
 
+    pub fn is_card(&self) -> bool {
+        matches!(self.with, Some(PaymentMethod::Card { .. }))
+    }
+
     pub fn kind(&self) -> TenderKind {
         (self.with.as_ref()).map_or(TenderKind::Cash, PaymentMethod::kind)
     }
@@ -116,6 +120,29 @@ pub(crate) fn missing_number(with: &mut PaymentMethod) -> Option<(&mut String, &
         _ => return None,
     };
     number.is_empty().then_some((number, label))
+}
+
+/// Returns whether a tender has no balance or face value that could fall short of the sale.
+pub(crate) fn covers_any_amount(with: &PaymentMethod) -> bool {
+    matches!(
+        with,
+        PaymentMethod::Account | PaymentMethod::Check { .. } | PaymentMethod::Custom { .. }
+    )
+}
+
+/// Returns whether a refund creates the tender, so that the lane assigns its number.
+pub(crate) fn is_issued_by_refund(with: &PaymentMethod) -> bool {
+    matches!(with, PaymentMethod::StoreCredit { .. })
+}
+
+/// Returns a gift card's number as it may be shown, once it is known.
+pub(crate) fn masked_gift_card(with: &PaymentMethod) -> Option<String> {
+    match with {
+        PaymentMethod::GiftCard { number } if !number.is_empty() => {
+            Some(model::BearerCode::from(number.as_str()).to_string())
+        }
+        _ => None,
+    }
 }
 
 /// Returns the query for a gift card's balance, once its number is known.

@@ -155,7 +155,7 @@ pub(super) fn proceed(
         model.input_seq += 1;
         return model.queue_at_front(attempt.into_command(), model.input_seq);
     }
-    if matches!(attempt.with, Some(PaymentMethod::Card { .. })) {
+    if attempt.is_card() {
         model.paying |= model.lane_refusal(Action::Card).is_none();
         model.payment.is_card_canceled = false;
     }

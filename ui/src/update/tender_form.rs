@@ -6,7 +6,9 @@ use money::Money;
 
 use super::pay;
 use super::sheets::open_boxed;
-use crate::payment::{balance_query, missing_number};
+use crate::payment::{
+    balance_query, covers_any_amount, is_issued_by_refund, masked_gift_card, missing_number,
+};
 use crate::sheet::{
     FieldValues, Figure, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField,
 };
@@ -63,25 +65,16 @@ impl TenderSheet {
     fn label(&self, model: &Model, values: &FieldValues) -> Option<String> {
         let due = self.due(model)?;
         let entered = values.money(AMOUNT, due.currency(), model.locale());
-        let mut with = self.method(values);
+        let with = self.method(values);
         let (amount, is_known) = match (entered, self.balance, &with) {
             (Some(amount), ..) => (amount, true),
             _ if model.is_refund() => (model.refundable_with(&with.kind()).unwrap_or(due), true),
             (None, Some(balance), _) => (if balance < due { balance } else { due }, true),
-            (
-                None,
-                None,
-                PaymentMethod::Account | PaymentMethod::Check { .. } | PaymentMethod::Custom { .. },
-            ) => (due, true),
-            (None, None, _) => (due, false),
+            (None, None, with) => (due, covers_any_amount(with)),
         };
 
-        let mut tender = with.kind().localize(model.locale()).to_owned();
-        if let PaymentMethod::GiftCard { number } = &mut with
-            && !number.is_empty()
-        {
-            tender = model::BearerCode::from(std::mem::take(number)).to_string();
-        }
+        let tender = masked_gift_card(&with)
+            .unwrap_or_else(|| with.kind().localize(model.locale()).to_owned());
         let id = match (model.is_refund(), is_known) {
             (true, _) => "commit-refund",
             (false, true) => "commit-tender",
@@ -110,8 +103,7 @@ impl Sheet for TenderSheet {
             .into_iter()
             .filter_map(|(id, amount)| Some(Figure::new(text(id), model.format_total(amount?))));
 
-        // The lane assigns the number of a new store credit.
-        let is_issued = model.is_refund() && matches!(self.with, PaymentMethod::StoreCredit { .. });
+        let is_issued = model.is_refund() && is_issued_by_refund(&self.with);
         let number = missing_number(&mut self.with.clone())
             .filter(|_| !is_issued)
             .map(|(_, label)| SheetField::text(NUMBER, text(label)).required());

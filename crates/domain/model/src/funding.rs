@@ -485,6 +485,15 @@ pub fn portions_taken<'a>(
 }
 
 impl FundOrigin {
+    /// Returns the origin of a payment that the cashier states. See [`crate::Tender::stated`].
+    pub(crate) fn of_stated(kind: &TenderKind) -> FundOrigin {
+        match kind {
+            TenderKind::Cash => FundOrigin::Cash,
+            TenderKind::StandaloneCard => FundOrigin::StandaloneCard,
+            kind => FundOrigin::Custom { kind: kind.clone() },
+        }
+    }
+
     /// Returns the kind of tender whose properties apply to this origin.
     pub fn kind(&self) -> TenderKind {
         match self {

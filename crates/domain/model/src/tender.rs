@@ -237,6 +237,19 @@ macro_rules! amount_field {
 }
 
 impl Tender {
+    /// Returns a tender of a kind that the cashier states, or `None` for a kind that needs more than an amount.
+    pub fn stated(kind: &TenderKind, amount: Money) -> Option<Tender> {
+        match kind {
+            TenderKind::Cash => Some(Tender::Cash { amount }),
+            TenderKind::StandaloneCard => Some(Tender::StandaloneCard { amount }),
+            TenderKind::Custom(_) => Some(Tender::Custom {
+                kind: kind.clone(),
+                amount,
+            }),
+            _ => None,
+        }
+    }
+
     pub fn amount(&self) -> Money {
         *amount_field!(self)
     }

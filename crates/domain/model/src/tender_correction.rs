@@ -35,19 +35,6 @@ impl TenderCorrection {
 }
 
 impl Tender {
-    /// Returns a tender of a kind that the cashier states, or `None` for a kind that needs more than an amount.
-    pub fn stated(kind: &TenderKind, amount: Money) -> Option<Tender> {
-        match kind {
-            TenderKind::Cash => Some(Tender::Cash { amount }),
-            TenderKind::StandaloneCard => Some(Tender::StandaloneCard { amount }),
-            TenderKind::Custom(_) => Some(Tender::Custom {
-                kind: kind.clone(),
-                amount,
-            }),
-            _ => None,
-        }
-    }
-
     /// Returns the kind of payment that this tender is part of. Rounding belongs to the cash.
     fn payment_kind(&self) -> TenderKind {
         if self.is_rounding() {
@@ -72,7 +59,7 @@ impl Receipt {
             .iter()
             .map(Tender::amount)
             .reduce(Money::saturating_add)?;
-        if *from == TenderKind::Cash {
+        if paid.iter().any(Tender::is_cash) {
             kept -= self.change;
         }
         if from == to || kept.minor() <= 0 {
@@ -106,22 +93,19 @@ impl Receipt {
     /// Applies a correction, so that reprints, voids and refunds use the real payment type. Tenders and funds keep
     /// their positions, by which card refunds and earlier returns refer to them.
     pub fn correct(&mut self, correction: &TenderCorrection) {
-        let Some(from) = correction.from.first().map(Tender::kind) else {
+        let Some(recorded) = correction.from.first() else {
             return;
         };
+        let from = recorded.kind();
         let to = correction.to.kind();
 
         let mut funding = self.funding();
         // A check or foreign currency is also refunded in cash, but only local cash is verified.
         let is_corrected = |fund: &&mut crate::Fund| {
-            fund.origin.kind() == from && !(from == TenderKind::Cash && fund.is_unverified)
+            fund.origin.kind() == from && !(recorded.is_cash() && fund.is_unverified)
         };
         for fund in funding.iter_mut().filter(is_corrected) {
-            fund.origin = match &to {
-                TenderKind::Cash => FundOrigin::Cash,
-                TenderKind::StandaloneCard => FundOrigin::StandaloneCard,
-                kind => FundOrigin::Custom { kind: kind.clone() },
-            };
+            fund.origin = FundOrigin::of_stated(&to);
         }
         self.detail.funding = Some(funding);
 
@@ -141,7 +125,7 @@ impl Receipt {
             .pop_if(|last| last.amount().is_zero())
             .is_some()
         {}
-        if from == TenderKind::Cash {
+        if recorded.is_cash() {
             self.change = zero;
         }
     }

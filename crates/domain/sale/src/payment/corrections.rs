@@ -35,13 +35,7 @@ impl Decider<'_> {
             return Err(Refusal::CorrectAtRegister { register });
         }
 
-        let settings = self.settings();
-        let is_accepted = match to {
-            TenderKind::StandaloneCard => settings.standalone_terminal,
-            TenderKind::Custom(name) => settings.custom_tenders.contains(name),
-            _ => true,
-        };
-        if !is_accepted {
+        if !super::external::is_set_up(to, &self.settings()) {
             return Err(Refusal::TenderNotAccepted { tender: to.clone() });
         }
         let correction = receipt

@@ -70,3 +70,12 @@ impl Decider<'_> {
         }))
     }
 }
+
+/// Returns whether the store has a kind of tender that exists only once it is set up.
+pub(crate) fn is_set_up(kind: &TenderKind, settings: &catalog::Settings) -> bool {
+    match kind {
+        TenderKind::StandaloneCard => settings.standalone_terminal,
+        TenderKind::Custom(name) => settings.custom_tenders.contains(name),
+        _ => true,
+    }
+}
