@@ -6,7 +6,7 @@ use crate::commands::{Action, ScreenState, command_info};
 use crate::entry::{ENTRY_CHARS_MAX, EntryText, is_barcode};
 use crate::input::{Input, OWN_CODE_CHARS_MIN, is_label};
 use crate::message::Sound;
-use crate::pending::{Check, Lookup, may_be_code};
+use crate::pending::{Check, may_be_code};
 use crate::sheet::{
     BackBehavior, ButtonEmphasis, DISCARD, KEEP_EDITING, OpenSheet, Page, PageControl, SheetButton,
     SheetEvent, SheetField, SheetFieldKind, SheetInput, SheetState, TypedRun,
@@ -540,7 +540,7 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
         && may_be_code(&text)
         && !lookups::is_pending(model, &text)
     {
-        lookups::start(model, Lookup::Code(text));
+        values::identify_in_field(model, &field.id, text);
     }
 
     let before = position(model);

@@ -10,7 +10,7 @@ use crate::amounts;
 use crate::entry::{is_all_digits, is_barcode};
 use crate::message::Sound;
 use crate::pending::{Check, Lookup, may_be_code};
-use crate::sheet::SheetField;
+
 use crate::state::{ItemPrompt, Job, MissingInput, Model, QueuedJob, scan_command};
 use crate::target::{InputTarget, ValueKind};
 
@@ -63,7 +63,10 @@ pub(super) fn keep_entered(model: &mut Model, text: &str) {
     let is_gift_card = model.input_target() == InputTarget::Value(ValueKind::GiftCard);
     let is_shown = model.entry.is_entered() && model.entry.text().trim() == text;
     if model.input_target() == InputTarget::Sheet {
-        return drop_possible_pin(model, text);
+        if may_be_pin(model, text) {
+            model.warn("not-recognized");
+        }
+        return;
     }
     if is_gift_card && is_shown {
         return;
@@ -81,25 +84,21 @@ pub(super) fn keep_entered(model: &mut Model, text: &str) {
     explain_commit(model);
 }
 
-/// Clears the fields that hold a long number which is no plausible amount.
-fn drop_possible_pin(model: &mut Model, text: &str) {
-    let is_plausible = model
+/// Returns whether text is a long number that is no plausible amount.
+fn may_be_pin(model: &Model, text: &str) -> bool {
+    let amount = model
         .currency()
-        .and_then(|currency| amounts::parse(text, currency, model.locale()))
-        .is_some_and(|amount| amounts::is_plausible(amount, None));
-    let Some((page, open)) = model.sheet_page().zip(model.sheet()) else {
-        return;
-    };
-    if text.len() <= KEPT_DIGITS_MAX || is_plausible {
-        return;
-    }
+        .and_then(|currency| amounts::parse(text, currency, model.locale()));
+    text.len() > KEPT_DIGITS_MAX
+        && !amount.is_some_and(|amount| amounts::is_plausible(amount, None))
+}
 
-    let holds_it =
-        |field: &&SheetField| field.kind.is_numeric() && open.values().text(&field.id) == text;
-    for field in Vec::from_iter(page.fields().filter(holds_it)) {
-        super::sheet_input::change_value(model, &field.id, String::new());
-        model.warn("not-recognized");
+/// Asks whether the digits that were entered in a field are an item's code. A possible PIN does not stay there.
+pub(super) fn identify_in_field(model: &mut Model, field: &str, text: String) {
+    if may_be_pin(model, &text) {
+        super::sheet_input::change_value(model, field, String::new());
     }
+    lookups::start(model, Lookup::Code(text));
 }
 
 /// Passes on an entered gift card number that is about to be replaced. It may have been an unknown item's barcode.
