@@ -217,6 +217,11 @@ fn read_screen(model: &Model) -> Screen {
         (_, Some(prompt), _) => Screen::Question(prompt.description.to_uppercase()),
         _ if !model.outbox.is_empty() => Screen::Busy,
         (ScreenState::Panel, _, Some(Panel::Receipt(_))) => Screen::Return,
+        (
+            ScreenState::Panel,
+            _,
+            Some(Panel::Payment(ui::payment::PaymentPanel::Confirm { .. })),
+        ) => Screen::Doubt(false),
         (ScreenState::Panel, _, Some(Panel::Variants(_))) => Screen::Variants,
         (ScreenState::Sheet, ..) => Screen::Question(model.sheet_page().unwrap().title),
         (ScreenState::Panel, ..) => Screen::Other,
