@@ -35,7 +35,11 @@ async fn wait_for_request(lane: &Lane, request: Option<&ApprovalRequest>) {
 async fn price(lane: &Lane, line: u32) -> i64 {
     let view = lane.view().await;
     let cart = view.register.cart.expect("a sale is open");
-    cart.line(line).expect("the line").unit_price.minor()
+    cart.line(line)
+        .expect("the line")
+        .selling_price()
+        .ceiling
+        .minor()
 }
 
 #[tokio::test]
