@@ -16,6 +16,9 @@ pub struct DayTotal {
     pub currency: Currency,
     pub receipts: u64,
     pub lines: u64,
+    /// See [`DayFigures::lowered_prices`].
+    #[serde(default, skip_serializing_if = "is_zero")]
+    lowered_prices: i64,
     /// The postings, except those of face values.
     pub postings: PostingSums,
     /// The sum of all amounts, ignoring their signs. As long as it fits, no sum of postings overflows.
@@ -30,8 +33,15 @@ pub struct DayFigures {
     pub lines: u64,
     #[serde(flatten)]
     pub sales: Figures,
+    /// The part of the discounts that comes from prices that a cashier lowered. It is left out if it is zero.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub lowered_prices: i64,
     /// The net amount per kind of tender: the amount tendered minus change.
     pub tenders: BTreeMap<TenderKind, i64>,
+}
+
+fn is_zero(minor: &i64) -> bool {
+    *minor == 0
 }
 
 /// An error from adding to a [`DayTotal`]. Only a corrupt or forged event can cause it. Callers must skip
@@ -50,6 +60,7 @@ impl DayTotal {
             currency,
             receipts: 0,
             lines: 0,
+            lowered_prices: 0,
             postings: PostingSums::default(),
             turnover: 0,
         }
@@ -93,6 +104,14 @@ impl DayTotal {
         if let Some(receipt) = event.receipt() {
             self.receipts = self.receipts.saturating_add(1);
             self.lines = self.lines.saturating_add(receipt.lines.len() as u64);
+            let lowered = receipt
+                .totals
+                .promotions
+                .iter()
+                .filter(|it| it.promotion == model::PromotionTotal::LOWERED_PRICE);
+            self.lowered_prices = lowered
+                .map(|it| it.amount.minor())
+                .fold(self.lowered_prices, i64::saturating_add);
         }
         Ok(())
     }
@@ -103,6 +122,7 @@ impl DayTotal {
         self.postings.merge(&other.postings);
         self.receipts = self.receipts.saturating_add(other.receipts);
         self.lines = self.lines.saturating_add(other.lines);
+        self.lowered_prices = self.lowered_prices.saturating_add(other.lowered_prices);
         Ok(())
     }
 
@@ -142,6 +162,7 @@ impl DayTotal {
             currency: self.currency,
             lines: self.lines,
             sales,
+            lowered_prices: self.lowered_prices,
             tenders,
         }
     }
