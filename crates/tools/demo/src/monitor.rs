@@ -48,6 +48,8 @@ impl DemoTotals {
         self.lines += total.lines;
         // The robots count everything that they ring up, including gift cards, less what they refund.
         self.gross_minor += sales.net + sales.discounts + sales.gift_cards + sales.accounts_paid;
+        // A file's price takes the place of the catalog's, even if it is lower.
+        self.gross_minor -= total.lowered_prices;
         self.currency = Some(total.currency);
     }
 

@@ -36,7 +36,14 @@ impl Shift<'_> {
         self.report.sale_receipts.push(receipt.id.to_string());
         let refund = self.act_after_payment(basket, &receipt).await?;
         self.report.receipts += 1 + u64::from(refund.is_some());
-        let gross = receipt.totals.gross;
+
+        // A file's price takes the place of the catalog's, even if it is lower.
+        let lowered = receipt
+            .totals
+            .promotions
+            .iter()
+            .filter(|it| it.promotion == model::PromotionTotal::LOWERED_PRICE);
+        let gross = lowered.fold(receipt.totals.gross, |gross, it| gross - it.amount);
         Ok(FinishedBasket {
             lines: receipt.lines.len() as u64,
             gross: refund.map_or(gross, |refund| gross + refund),
