@@ -182,8 +182,7 @@ impl SimCashier {
         let is_over =
             |it: &Refusal| matches!(it, Refusal::ReturnLimit { .. }) || lacks_reservation(it);
         let document = format!("ID {}", self.store.timeline.elapsed_ms() / 5_000);
-        let fields =
-            json!({ "code": "CARD", "quantity": "2", "document": document, "reason": "a gift" });
+        let fields = json!({ "restock": false, "code": "CARD", "quantity": "2", "document": document, "reason": "a gift" });
         let refund = approved("return-unreceipted", fields);
         if self.try_unless(refund, is_over).await && !self.tender_unless(CASH, is_over).await {
             self.void_sale().await;
