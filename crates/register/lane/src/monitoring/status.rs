@@ -137,7 +137,7 @@ pub fn start(
         warnings,
         printer: peripherals.print.status.clone(),
         terminal: started.handle.sources.devices.terminal.subscribe(),
-scale: started.handle.sources.devices.scale.subscribe(),
+        scale: started.handle.sources.devices.scale.subscribe(),
         approvals: approvals.open_requests.subscribe(),
         fault: core.replica.watch_fault(),
         unreplicated: UnreplicatedReceipts {
