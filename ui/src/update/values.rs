@@ -37,7 +37,12 @@ pub(super) fn identify(model: &mut Model, kind: ValueKind) {
             enter::submit_item(model);
         }
         _ => {
-            model.entry.mark_entered();
+            if kind != ValueKind::GiftCard && may_be_code(&text) && text.len() > KEPT_DIGITS_MAX {
+                model.entry.clear();
+            } else {
+                model.entry.mark_entered();
+            }
+
             if kind == ValueKind::GiftCard || may_be_code(&text) {
                 lookups::start(model, Lookup::Code(text));
             } else {
@@ -77,8 +82,10 @@ pub(super) fn keep_entered(model: &mut Model, text: &str) {
     }
 
     let is_usable = model.prompt.is_none() || model.prompt_commitment(text).is_some();
-    if is_shown && (text.len() > KEPT_DIGITS_MAX || !is_usable) {
-        model.entry.clear();
+    if text.len() > KEPT_DIGITS_MAX || (is_shown && !is_usable) {
+        if is_shown {
+            model.entry.clear();
+        }
         return model.warn("not-recognized");
     }
     explain_commit(model);
