@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use catalog::Locale;
-use model::{Command, Event, Refusal};
+use model::{CardEvent, Command, Event, Refusal, SaleEvent, TrainingEvent};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -190,6 +190,21 @@ pub enum Update {
         request_id: RequestId,
         reply: Result<QueryReply, LaneProblem>,
     },
+}
+
+impl Update {
+    /// Converts an event into an update, if it carries information that is not in the view, such as the reason a
+    /// card was declined.
+    pub fn for_event(event: &Event) -> Option<Update> {
+        match event {
+            Event::Training(TrainingEvent::Training { event }) => Update::for_event(event),
+            Event::Sale(SaleEvent::Surrendered { .. })
+            | Event::Card(CardEvent::CardResponded { .. }) => {
+                Some(Update::TerminalEvent(Box::new(event.clone())))
+            }
+            _ => None,
+        }
+    }
 }
 
 /// A step in the preparation of the demo's store.

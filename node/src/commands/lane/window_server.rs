@@ -14,7 +14,7 @@ use api::{
 };
 use catalog::{Language, Locale};
 use lane::{Answer, Caller, Lane, Origin};
-use model::{CardEvent, Event, SaleEvent, TrainingEvent};
+
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{self, OwnedPermit, Receiver, Sender};
 use tokio::sync::{Mutex, Notify, SetOnce, watch};
@@ -263,7 +263,7 @@ impl Host {
                     None
                 }
                 Some(update) = outbox.recv() => Some(update),
-                Ok(recorded) = events.recv() => update_for_event(&recorded.event),
+                Ok(recorded) = events.recv() => Update::for_event(&recorded.event),
                 _ = heartbeat.tick() => Some(Update::Heartbeat),
             };
             if view.has_changed().unwrap_or(false) {
@@ -468,18 +468,5 @@ async fn execute(lane: &Lane, mut request: WindowRequest) -> CommandResult {
         }
         WindowRequest::Lookup(_, id) => lane.checkout.look_up_command(id).await,
         WindowRequest::Query(..) => unreachable!("queries are not queued"),
-    }
-}
-
-/// Converts an event into an update for the window. An event is converted only if it carries information that
-/// is not in the view, such as the reason a card was declined.
-fn update_for_event(event: &Event) -> Option<Update> {
-    match event {
-        Event::Training(TrainingEvent::Training { event }) => update_for_event(event),
-        Event::Sale(SaleEvent::Surrendered { .. })
-        | Event::Card(CardEvent::CardResponded { .. }) => {
-            Some(Update::TerminalEvent(Box::new(event.clone())))
-        }
-        _ => None,
     }
 }

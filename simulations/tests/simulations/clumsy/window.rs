@@ -13,7 +13,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use itertools::Itertools;
 use lane::Lane;
-use model::{CardEvent, Command, SaleEvent};
+use model::Command;
 use simulations::executor::spawn_in_world;
 use simulations::store::{LaneSlot, Store};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -105,12 +105,9 @@ async fn serve(
         let update = tokio::select! {
             biased;
             Ok(()) = view.changed() => Update::View(view.borrow_and_update().clone()),
-            Ok(recorded) = events.recv() => match &recorded.event {
-                event @ (model::Event::Card(CardEvent::CardResponded { .. })
-                | model::Event::Sale(SaleEvent::Surrendered { .. })) => {
-                    Update::TerminalEvent(event.clone().into())
-                }
-                _ => continue,
+            Ok(recorded) = events.recv() => match Update::for_event(&recorded.event) {
+                Some(update) => update,
+                None => continue,
             },
             Some(request) = requests.recv() => {
                 answers.push(answer(&lane, request));
