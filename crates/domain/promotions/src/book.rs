@@ -76,6 +76,8 @@ pub(crate) struct CompiledPromotion {
     pub audience: Audience<i64>,
     pub place: LocationFilter,
     pub coupon: Option<String>,
+    /// Whether each further copy of the coupon gives the benefit again.
+    pub counts_coupons: bool,
     pub tender: Option<String>,
     pub priority: i32,
     /// The pass in which the promotion is applied. Promotions in layer 0 compete for units, and higher layers
@@ -368,6 +370,10 @@ impl CompiledBook {
     /// promotion uses up all of the coupons presented.
     pub fn coupons_needed(&self, promotion: &PromotionId, times: u32) -> Option<u32> {
         let promotion = self.find_promotion(promotion)?;
+        if !promotion.counts_coupons {
+            return Some(1);
+        }
+
         let counted = |action: &Action| action.kind.is_unit() || action.kind.is_set();
 
         let each = promotion.limits.basket?;

@@ -106,13 +106,19 @@ pub(crate) fn max_applications(
 }
 
 impl CompiledPromotion {
-    /// Returns the number of valid coupons, or `None` if none was presented for this promotion.
+    /// Returns the number of valid coupons that count, or `None` if none was presented for this promotion.
     pub fn presented_coupons(&self, basket: &Basket) -> Option<u32> {
         let code = self.coupon.as_ref()?;
-        basket
-            .coupons
-            .contains_key(code)
-            .then(|| basket.valid_coupon_count(code))
+        if !basket.coupons.contains_key(code) {
+            return None;
+        }
+
+        let valid = basket.valid_coupon_count(code);
+        Some(if self.counts_coupons {
+            valid
+        } else {
+            valid.min(1)
+        })
     }
 }
 

@@ -351,11 +351,7 @@ fn times(
     basket: &Basket,
     customer: &Shopper,
 ) -> (Option<u32>, i64) {
-    let presented = compiled.presented_coupons(basket);
-    let coupons = match (presented, compiled.limits.basket) {
-        (Some(count), Some(_)) => i64::from(count),
-        _ => 1,
-    };
+    let coupons = compiled.presented_coupons(basket).map_or(1, i64::from);
 
     let cards = compiled
         .stamp_progress(state, customer)

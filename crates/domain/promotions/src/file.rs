@@ -14,6 +14,8 @@ mod reader;
 mod schema;
 mod selectors;
 
+pub(crate) use promotion::is_gs1_offer;
+
 use serde::{Deserialize, Serialize};
 
 use crate::PromotionFile;

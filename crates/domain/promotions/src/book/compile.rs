@@ -57,9 +57,11 @@ impl CompiledBook {
             }
         }
 
+        let printed = printed_coupons(file);
         let mut earlier = DominanceIndex::default();
         for promotion in file.promotions.iter().sorted_by_key(|&it| &it.id) {
-            let compiled = compiler.compile_promotion(promotion);
+            let mut compiled = compiler.compile_promotion(promotion);
+            compiled.counts_coupons = counts_coupons(&compiled, |code| printed.contains(code));
             compiler.book.record_properties(&compiled);
 
             let gift = promotion.gift.clone();
@@ -67,12 +69,11 @@ impl CompiledBook {
                 .book
                 .gifts
                 .extend(gift.map(|item| (promotion.id.clone(), item)));
-            if promotion.printed_only {
-                compiler.book.printed.extend(promotion.coupon.clone());
-            }
 
             compiler.book.add(compiled, &mut earlier);
         }
+
+        compiler.book.printed = printed;
 
         let mut problems = compiler.problems;
         if problems.is_empty() {
@@ -87,12 +88,7 @@ impl CompiledBook {
     fn record_properties(&mut self, compiled: &CompiledPromotion) {
         if let Some(coupon) = &compiled.coupon {
             let counted = self.coupons.entry(coupon.clone()).or_default();
-            *counted |= compiled.limits.basket.is_some();
-        }
-        for action in &compiled.actions {
-            if let ActionKind::NextCoupon { code, .. } = &action.kind {
-                self.printed.insert(code.clone());
-            }
+            *counted |= compiled.counts_coupons;
         }
 
         self.depends_on_months |=
@@ -272,6 +268,7 @@ impl Compiler<'_> {
             audience: self.compile_audience(&promotion.audience),
             place: promotion.place.clone(),
             coupon: promotion.coupon.clone(),
+            counts_coupons: false,
             tender: promotion.tender.clone(),
             priority: promotion.priority,
             layer,
@@ -587,4 +584,43 @@ pub(crate) fn phase(promotion: &Promotion, kind: &BenefitKind) -> PricingPhase {
         (None, Some(_)) => PricingPhase::Coupon,
         (None, None) => own,
     }
+}
+
+/// Returns the codes of the coupons that are valid only with a serial number that a register printed.
+fn printed_coupons(file: &PromotionFile) -> std::collections::BTreeSet<String> {
+    let mut codes = std::collections::BTreeSet::new();
+    for promotion in &file.promotions {
+        if promotion.printed_only {
+            codes.extend(promotion.coupon.clone());
+        }
+        for benefit in &promotion.benefits {
+            if let BenefitKind::NextCoupon { code, .. } = &benefit.kind {
+                codes.insert(code.clone());
+            }
+        }
+    }
+    codes
+}
+
+/// Returns whether several copies of a promotion's coupon add up. They do only if each has to be earned: by units or
+/// spend of its own, by a manufacturer's purchase requirement, or by an earlier sale. Otherwise one purchase would
+/// qualify for every copy, and a coupon that is scanned twice would pay twice.
+fn counts_coupons(promotion: &CompiledPromotion, is_printed: impl Fn(&str) -> bool) -> bool {
+    let Some(code) = &promotion.coupon else {
+        return false;
+    };
+
+    let is_earned = |action: &Action| match &action.kind {
+        _ if !action.needs.is_empty() => false,
+        ActionKind::Total {
+            per: None, steps, ..
+        } => {
+            let has_threshold = steps.iter().any(|(spend, _)| *spend > 0);
+            !has_threshold && (is_printed(code) || crate::file::is_gs1_offer(code))
+        }
+        _ => true,
+    };
+    promotion.limits.basket.is_some()
+        && promotion.needs.is_empty()
+        && promotion.actions.iter().all(is_earned)
 }

@@ -328,7 +328,7 @@ fn free_item(benefit: &Benefit) -> Option<ItemId> {
 }
 
 /// Whether a coupon code consists of a GS1 company prefix and an offer code (AI 8110 and 8112).
-fn is_gs1_offer(code: &str) -> bool {
+pub(crate) fn is_gs1_offer(code: &str) -> bool {
     code.split_once('-').is_some_and(|(company, offer)| {
         let mut digits = company.bytes().chain(offer.bytes());
         (6..=12).contains(&company.len())
