@@ -75,6 +75,16 @@ impl PromotionTotal {
     }
 }
 
+impl Totals {
+    /// Returns the part of the discount that comes from prices that employees have lowered, in minor units.
+    pub fn lowered_prices_minor(&self) -> i64 {
+        self.promotions
+            .iter()
+            .filter(|it| it.promotion == PromotionTotal::LOWERED_PRICE)
+            .fold(0, |sum, it| sum.saturating_add(it.amount.minor()))
+    }
+}
+
 /// Loyalty points awarded by a promotion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PointsTotal {

@@ -556,7 +556,7 @@ pub(crate) fn approval_text(approval: &CardApproval, locale: Locale) -> Option<S
 /// Returns the taxes that a receipt names. A rate of zero is one of them, but the absence of any tax is not.
 fn listed_taxes(totals: &Totals) -> impl Iterator<Item = &TaxTotal> {
     let is_untaxed =
-        |tax: &TaxTotal| ["none", model::ACCOUNT_PAYMENT_ID].contains(&tax.tax.0.as_str());
+        |tax: &TaxTotal| tax.tax.is_untaxed() || tax.tax.0 == model::ACCOUNT_PAYMENT_ID;
     totals.taxes.iter().filter(move |tax| !is_untaxed(tax))
 }
 

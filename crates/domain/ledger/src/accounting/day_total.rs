@@ -104,14 +104,9 @@ impl DayTotal {
         if let Some(receipt) = event.receipt() {
             self.receipts = self.receipts.saturating_add(1);
             self.lines = self.lines.saturating_add(receipt.lines.len() as u64);
-            let lowered = receipt
-                .totals
-                .promotions
-                .iter()
-                .filter(|it| it.promotion == model::PromotionTotal::LOWERED_PRICE);
-            self.lowered_prices = lowered
-                .map(|it| it.amount.minor())
-                .fold(self.lowered_prices, i64::saturating_add);
+            self.lowered_prices = self
+                .lowered_prices
+                .saturating_add(receipt.totals.lowered_prices_minor());
         }
         Ok(())
     }

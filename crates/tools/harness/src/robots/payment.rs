@@ -38,12 +38,9 @@ impl Shift<'_> {
         self.report.receipts += 1 + u64::from(refund.is_some());
 
         // A file's price takes the place of the catalog's, even if it is lower.
-        let lowered = receipt
-            .totals
-            .promotions
-            .iter()
-            .filter(|it| it.promotion == model::PromotionTotal::LOWERED_PRICE);
-        let gross = lowered.fold(receipt.totals.gross, |gross, it| gross - it.amount);
+        let gross = receipt.totals.gross;
+        let gross = gross
+            - money::Money::from_minor(receipt.totals.lowered_prices_minor(), gross.currency());
         Ok(FinishedBasket {
             lines: receipt.lines.len() as u64,
             gross: refund.map_or(gross, |refund| gross + refund),
