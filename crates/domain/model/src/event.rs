@@ -187,6 +187,9 @@ pub struct LineDetail {
     /// The customer whose account this line pays off.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account: Option<CustomerId>,
+    /// What that customer owed before this sale, unless another store's part was unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub owed: Option<Money>,
 }
 
 by_topic! {

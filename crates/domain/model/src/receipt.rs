@@ -85,6 +85,9 @@ pub struct ReceiptDetail {
     /// The points that the returned items had earned, by the customer who earned them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub points_lost: Vec<(CustomerId, i64)>,
+    /// What is left of each store credit that was spent, by the index of its last tender.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub credit_left: Vec<(usize, Money)>,
     /// The cost of the lines that have one, by line number. The local API omits it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub costs: Vec<(u32, Vec<Option<i64>>)>,

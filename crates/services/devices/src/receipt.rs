@@ -242,16 +242,29 @@ impl ReceiptWriter {
 
     fn write_tenders(&mut self, receipt: &Receipt) {
         let locale = self.locale;
-        for tender in &receipt.tenders {
+        for (index, tender) in receipt.tenders.iter().enumerate() {
             self.write_amount(tender.kind().localize(locale), tender.amount());
             if let Some(detail) = tender_detail(tender, locale) {
                 self.write_detail(detail);
+            }
+            for (_, left) in receipt
+                .detail
+                .credit_left
+                .iter()
+                .filter(|(of, _)| *of == index)
+            {
+                let amount = locale.format_amount(*left);
+                self.write_detail(printout::CreditLeft { amount }.localize(locale));
             }
             if let Tender::Card { amount, card } = tender {
                 self.write_card_details(card, tender.surcharge(), amount.is_negative());
             }
         }
         self.write_emphasized_amount(Emphasis::Bold, printout::CHANGE, receipt.change);
+        if let Some(owed) = owed_after(receipt) {
+            self.write_amount(printout::ACCOUNT_BALANCE, owed);
+        }
+
         let saved = receipt.totals.discount;
         // A return reverses the savings, so the amount can be negative. Show only actual savings.
         if saved.minor() > 0 {
@@ -484,6 +497,17 @@ pub(crate) fn subtotals(totals: &Totals) -> Vec<(i18n::Text, Money)> {
     rows.retain(|(_, amount)| !amount.is_zero());
     rows.insert(0, (printout::ITEMS, totals.gross));
     rows
+}
+
+/// Returns what the customer still owes after the payments on account that a receipt takes, if that is known.
+fn owed_after(receipt: &Receipt) -> Option<Money> {
+    let payments = receipt
+        .lines
+        .iter()
+        .filter(|line| line.detail.account.is_some() && line.detail.returned.is_none());
+    let before = payments.clone().next_back()?.detail.owed?;
+
+    Some(payments.fold(before, |owed, line| owed - line.unit_price))
 }
 
 /// Returns the detail text for a tender, if it has any.

@@ -93,7 +93,10 @@ impl Decider<'_> {
         }
         check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::bad_amount)?;
 
-        let line = payment_line(number, customer, amount, self.settings().language);
+        let mut line = payment_line(number, customer, amount, self.settings().language);
+        if debts(customer, self.ctx).1 != BalanceElsewhere::Unanswered {
+            line.detail.owed = Some(self.money(amount_owed(None, customer, self.ctx)));
+        }
         add_lines(self.register, vec![line], self.ctx)
     }
 }

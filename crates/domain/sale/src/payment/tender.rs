@@ -392,6 +392,8 @@ impl<'a> PaymentState<'a> {
         let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
         let secret = (!register.is_training).then(|| lookup::secret(&format!("receipt {id}"), ctx));
 
+        let credit_left = super::vouchers::credit_left(&tenders, ctx);
+
         let mut receipt = Receipt {
             id,
             cart: cart.id,
@@ -424,6 +426,7 @@ impl<'a> PaymentState<'a> {
                 tracked: crate::returns::history::tracked(cart, self.book, at),
                 funding: None,
                 costs: Vec::new(),
+                credit_left,
                 refund_override: cart.refund_override.as_deref().cloned(),
                 voids: cart.voids.clone(),
                 voided_by: None,

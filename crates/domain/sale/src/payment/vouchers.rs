@@ -95,3 +95,21 @@ pub(crate) fn spend_credit(
     }
     Ok(Tender::StoreCredit { number, amount })
 }
+
+/// Returns what a sale's tenders leave of each store credit that they spend, by the index of its last tender.
+pub(crate) fn credit_left(tenders: &[Tender], ctx: &Context<'_>) -> Vec<(usize, Money)> {
+    let mut left = std::collections::BTreeMap::new();
+    for (index, tender) in tenders.iter().enumerate() {
+        if let Tender::StoreCredit { number, amount } = tender
+            && let Some(before) = ctx.queries.credit_minor(number.expose())
+        {
+            let (last, minor) = left.entry(number).or_insert((index, before));
+            *last = index;
+            *minor = minor.saturating_sub(amount.minor()).max(0);
+        }
+    }
+
+    left.into_values()
+        .map(|(index, minor)| (index, ctx.money(minor)))
+        .collect()
+}
