@@ -221,7 +221,7 @@ pub struct CashierLossRow {
     pub refunded: Option<Money>,
     /// The sum of [`model::Receipt::unverified_minor`], or `None` if the cashier has no receipts.
     pub unverified: Option<Money>,
-    /// The manual discounts and lowered prices, or `None` if the cashier has no receipts.
+    /// The manual discounts and lowered prices without tax, or `None` if the cashier has no receipts.
     pub discounted: Option<Money>,
 }
 

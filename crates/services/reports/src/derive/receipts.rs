@@ -60,6 +60,22 @@ pub(crate) fn receipt_groups(origin: &Origin, number: &str) -> [(Kind, String); 
     ]
 }
 
+/// Returns the manual discounts on the items that a receipt sells. Like all discounts, they exclude tax.
+fn manual_discounts_minor(receipt: &Receipt) -> i64 {
+    let sold = receipt
+        .item_lines()
+        .filter(|item| item.line.detail.returned.is_none());
+
+    let mut sum: i64 = 0;
+    for Posting { to, amount, .. } in sold.flat_map(|item| item.postings()) {
+        if matches!(to, Account::Discounts { promotion, .. } if model::is_manual_discount(&promotion))
+        {
+            sum = sum.saturating_add(amount);
+        }
+    }
+    sum
+}
+
 fn line_measures(item: &ItemLine<'_>, postings: &[Posting]) -> Measures {
     let line = item.line;
     let mut sum = Measures {
@@ -217,15 +233,9 @@ impl Derived {
             let id = format!("{action} {}", origin.author);
             self.add_total(receipt, Kind::Action, &id, Measures { quantity: 1, ..sum });
 
-            let sold = receipt
-                .sold_lines()
-                .flat_map(|(_, total)| &total.promotions);
-            let manual = sold.filter(|part| model::is_manual_discount(&part.promotion));
-            let discounted =
-                manual.fold(0, |sum: i64, part| sum.saturating_add(part.amount.minor()));
             for (action, total) in [
                 ("unverified", receipt.unverified_minor()),
-                ("discounted", discounted),
+                ("discounted", manual_discounts_minor(receipt)),
             ] {
                 if total > 0 {
                     let id = format!("{action} {}", origin.author);
