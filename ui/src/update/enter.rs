@@ -186,23 +186,28 @@ pub(super) fn submit_item(model: &mut Model) {
 }
 
 pub(super) fn scan(model: &mut Model, code: String, quantity: Option<String>) {
-    let count = quantity.clone();
-    add_item(
-        model,
-        ItemCommand::Scan {
-            code,
-            quantity,
-            cart: None,
-        },
-        count,
-    );
+    let command = ItemCommand::Scan {
+        code,
+        quantity: quantity.clone().map(as_count),
+        cart: None,
+    };
+    add_item(model, command, quantity);
+}
+
+/// Marks a whole number before an item as a count, so that three bananas are not sold as three pounds.
+fn as_count(quantity: String) -> String {
+    if is_all_digits(&quantity) {
+        quantity + "x"
+    } else {
+        quantity
+    }
 }
 
 /// Returns the command for a code that is known to be an item's, even if a customer has the same number.
 pub(super) fn sell(code: String, quantity: Option<String>) -> ItemCommand {
     ItemCommand::Sell {
         code,
-        quantity,
+        quantity: quantity.map(as_count),
         price: None,
         serial: None,
         chosen: Vec::new(),
@@ -520,7 +525,9 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
                 ListKind::Items { quantity, .. } => quantity.clone(),
                 _ => None,
             };
-            let row = list.rows.get(place).cloned().unwrap_or_default();
+            let Some(row) = list.rows.get(place).cloned() else {
+                return;
+            };
             match row.action {
                 RowAction::Nothing => {}
                 RowAction::Sell(code) => use_item(model, code, quantity),

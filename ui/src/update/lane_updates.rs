@@ -417,12 +417,13 @@ fn sell_fallback(model: &mut Model, sent: &InFlightCommand, refusal: &Refusal) -
         return false;
     };
 
+    let quantity = quantity
+        .as_deref()
+        .map(|it| it.trim_end_matches('x').to_owned());
     match row.action {
-        RowAction::Sell(code) => {
-            model.queue_at_front(enter::sell(code, quantity.clone()), sent.input_seq)
-        }
+        RowAction::Sell(code) => model.queue_at_front(enter::sell(code, quantity), sent.input_seq),
         RowAction::Variants(code, product) => {
-            browse::open_variants(model, row.title, code, product, quantity.clone())
+            browse::open_variants(model, row.title, code, product, quantity)
         }
         _ => return false,
     }

@@ -130,7 +130,8 @@ by_topic! {
         /// Adding items to a sale.
         Item(ItemCommand) {
             /// Adds an item by its code. `quantity` is a count or a weight, either in the item's own unit or with an
-            /// explicit one (`1.25 lb`). Scanning a loyalty card sets the customer. A code that is both is refused.
+            /// explicit one (`1.25 lb`). `3x` is a count only, so an item that is sold by weight is still weighed.
+            /// Scanning a loyalty card sets the customer. A code that is both is refused.
             Scan {
                 code: String,
                 #[serde(default)]

@@ -87,6 +87,20 @@ impl Decider<'_> {
     }
 }
 
+/// Returns the entered quantity, unless it is a count such as `3x` and the item has yet to be weighed.
+fn usable_quantity<'a>(entered: Option<&'a str>, found: &FoundItem) -> Option<&'a str> {
+    let Some(count) = entered.and_then(|text| text.strip_suffix('x')) else {
+        return entered;
+    };
+
+    let is_labeled = found.price.is_some() || found.quantity.is_some();
+    if found.item.sold_by.is_weight() && !is_labeled {
+        None
+    } else {
+        Some(count)
+    }
+}
+
 /// Adds an item and its linked items.
 pub(crate) fn add_item(
     register: &Register,
@@ -97,6 +111,11 @@ pub(crate) fn add_item(
 ) -> Decision {
     let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
     let cart = register.cart.as_ref();
+
+    let details = &ScanDetails {
+        quantity: usable_quantity(details.quantity, &found),
+        ..*details
+    };
 
     let mut linked = linked(&found.item, ctx)?;
     let mut chosen = kits::chosen_items(&found.item, code, details.chosen, ctx)?;
