@@ -61,11 +61,24 @@ impl Model {
             }
             MissingInput::GiftCard { amount } if !text.is_empty() => {
                 let card = BearerCode::from(text).to_string();
-                let is_short = text.chars().count() < PLAUSIBLE_CARD_CHARS_MIN;
+                let is_loaded = |line: &&model::Line| {
+                    line.detail
+                        .gift_card
+                        .as_ref()
+                        .is_some_and(|it| it.to_string() == card)
+                };
+                let doubt = if text.chars().count() < PLAUSIBLE_CARD_CHARS_MIN {
+                    Some(t!(self, "doubt-card-number", number = text))
+                } else if self.lines().iter().any(is_loaded) {
+                    Some(t!(self, "doubt-card-repeated", card = card.as_str()))
+                } else {
+                    None
+                };
+
                 Some(Commitment {
                     value: text.to_owned(),
                     label: t!(self, "commit-load", amount = amount, card = card),
-                    doubt: is_short.then(|| t!(self, "doubt-card-number", number = text)),
+                    doubt,
                 })
             }
             _ => None,

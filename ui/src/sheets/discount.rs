@@ -1,6 +1,6 @@
 //! Discounts a row or the whole sale, or overrides a row's price, on one page.
 
-use model::{Command, Line, LineCommand, PricingCommand};
+use model::{Command, DiscountValue, Line, LineCommand, PricingCommand};
 use money::{Money, Rate, Rounding};
 
 use super::form::{REASON, SUBMIT, reason, reason_field};
@@ -141,6 +141,9 @@ impl DiscountSheet {
                 before.share(rate, Rounding::HalfUp),
             ),
             Change::Amount(amount) => off(model.format_total(amount), amount),
+            Change::Price(after) if let Some(off) = self.manual_discounts(model) => {
+                t!(model, "commit-new-price-less", after = after, off = off)
+            }
             Change::Price(after) => t!(
                 model,
                 "commit-new-price",
@@ -148,6 +151,18 @@ impl DiscountSheet {
                 after = after
             ),
         })
+    }
+
+    /// Lists the manual discounts that cover the row, which also apply to a new price.
+    fn manual_discounts(&self, model: &Model) -> Option<String> {
+        let discounts = model.cart()?.terms.discounts.iter();
+        discounts
+            .filter(|discount| discount.line.is_none_or(|line| line == self.line.number))
+            .map(|discount| match discount.value {
+                DiscountValue::Percent(rate) => model.locale().format_percent(rate),
+                DiscountValue::Amount(amount) => model.format_total(amount),
+            })
+            .reduce(|all, next| format!("{all} + {next}"))
     }
 
     fn is_discounted(&self, model: &Model, values: &FieldValues) -> bool {

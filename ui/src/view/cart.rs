@@ -110,7 +110,10 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
             DiscountValue::Percent(rate) => c.locale().format_percent(rate),
             DiscountValue::Amount(money) => c.format_total(money),
         };
-        let label = t!(c, "discount", off = off);
+        let label = match discount.value {
+            DiscountValue::Percent(_) => t!(c, "discount", off = off),
+            DiscountValue::Amount(_) => t!(c, "discount-not-given", off = off),
+        };
         chips.push((label, None, Some(VoidTarget::Discount(number))));
     }
     for (number, coupon) in (1..).zip(cart.terms.coupons.clone().masked()) {
