@@ -15,10 +15,10 @@ mod slot;
 mod succession;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result, anyhow, ensure};
 use lane::{
     CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, LaneError, LaneTimeouts, join,
 };
@@ -124,6 +124,16 @@ enum StartOutcome {
     Retry(Duration),
 }
 
+/// What a store opens with, in place of the names and records that scenarios use.
+pub struct Founding {
+    pub store_name: String,
+    /// Returns the name of the lane with this number.
+    pub lane_name: fn(usize) -> String,
+    /// If there are none, the store has yet to be set up.
+    pub records: Vec<catalog::Record>,
+    pub mailer: Arc<dyn lane::Mailer>,
+}
+
 /// The simulated environment of one process.
 struct ProcessEnv {
     id: ProcessId,
@@ -141,6 +151,7 @@ pub struct Store {
     pub id: StoreId,
     /// The number in the first lane's name.
     first_lane: usize,
+    founding: OnceLock<Founding>,
     announcements: Arc<Announcements>,
     executor: Executor,
     pub(crate) rng: SimRng,
@@ -240,6 +251,7 @@ impl Store {
         office.enroll(StoreId(id));
         let store = Arc::new(Store {
             first_lane,
+            founding: OnceLock::new(),
             timeline,
             fabric,
             office,
@@ -394,6 +406,19 @@ impl Store {
         self.counters.lock().clone()
     }
 
+    /// Like [`Store::create_first_lane`], for a store with names and records of its own.
+    pub async fn found(self: &Arc<Self>, founding: Founding) -> Result<Arc<LaneSlot>> {
+        ensure!(self.founding.set(founding).is_ok(), "the store exists");
+        self.create_first_lane().await
+    }
+
+    fn lane_name(&self, slot: &LaneSlot) -> String {
+        match self.founding.get() {
+            Some(founding) => (founding.lane_name)(slot.number()),
+            None => slot.name.clone(),
+        }
+    }
+
     /// Creates the store on its first lane and loads the initial reference data.
     pub async fn create_first_lane(self: &Arc<Self>) -> Result<Arc<LaneSlot>> {
         let slot = self.new_slot();
@@ -403,12 +428,16 @@ impl Store {
         } else {
             Some(ledger::StoreEnrollment::after(None, "simulated".to_owned()))
         };
+        let (store_name, records) = match self.founding.get() {
+            Some(founding) => (founding.store_name.as_str(), founding.records.clone()),
+            None => ("Simulated store", fixtures::initial_records(&self.scenario)),
+        };
         let identity = Identity {
             format: 1,
             store: self.id,
-            store_name: "Simulated store".to_owned(),
+            store_name: store_name.to_owned(),
             lane: LaneId(random.next_id()),
-            lane_name: slot.name.clone(),
+            lane_name: self.lane_name(&slot),
             number: 1,
             hq,
             founding: true,
@@ -421,7 +450,11 @@ impl Store {
         self.set_up_backups(&disk)?;
         self.start_lane(&slot).await;
         let process = slot.process().context("the first lane did not start")?;
-        let edit = Edit::new("simulation", fixtures::initial_records(&self.scenario));
+        if records.is_empty() {
+            return Ok(slot);
+        }
+
+        let edit = Edit::new("simulation", records);
         match process.edit(edit).await {
             Some(Ok(_)) => Ok(slot),
             other => Err(anyhow!(
@@ -560,7 +593,7 @@ impl Store {
             terminal: self.terminal_of(slot),
             printer: self.peripherals_of(slot).map(|printer| printer as _),
             scale: None,
-            mailer: None,
+            mailer: self.founding.get().map(|it| it.mailer.clone()),
         };
         self.observe_dropped_print_jobs(slot);
 
@@ -883,7 +916,7 @@ impl Store {
             providers: world.providers.clone(),
             discovery: world.discovery.clone(),
             code,
-            lane_name: slot.name.clone(),
+            lane_name: self.lane_name(&slot),
             known_lanes: vec![contact],
             limit: JOIN_TIMEOUT,
         };
