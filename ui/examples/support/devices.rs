@@ -1,4 +1,4 @@
-//! The devices of the fake lane. The printer at [`BROKEN_PRINTER`] fails its test, and all others pass.
+//! The devices of the machine. The printer at [`BROKEN_PRINTER`] fails its test, and all others pass.
 
 use api::{
     DeviceCandidate, DeviceChange, DeviceKind, DeviceReply, DeviceRequest, DeviceSetup,

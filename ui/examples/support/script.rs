@@ -1,15 +1,15 @@
-//! Operates the window's model on the fake lane, without drawing it. Tests and screenshots share these scripts.
+//! Operates the window's model on a real lane, without drawing it. Tests and screenshots share these scripts.
 //!
 //! A script consists of text to type, mixed with the following special tokens:
 //!
 //! - `<Enter>` presses the named key.
 //! - `{10001}` is the barcode of item 10001.
-//! - `~` is a space.
+//! - `~` is a space, and `$code` is the code that the last step to produce one has left.
 //! - `!NoSale` triggers the named action through its key or menu.
 //! - `[save]` touches the control of a sheet that has this id or label, and `[name=Eva]` fills in a field.
 //! - `@cashier`, `@supervisor` and `@manager` sign in, `@touch` shows the on-screen keys, and `@later` lets 20
 //!   seconds pass.
-//! - Any other word after `@` changes the lane. See [`FakeLaneState::change`].
+//! - Any other word after `@` changes the lane. See [`TestLane::change`].
 
 use std::cell::RefMut;
 
@@ -21,10 +21,17 @@ use ui::payment::{MethodEntry, PaymentPanel};
 use ui::state::Model;
 use ui::update::update;
 
-use super::{FakeLaneState, Handle, barcode};
+use super::{Handle, TestLane, barcode};
 
 /// The first steps that say who is at the register.
-const USERS: [&str; 5] = ["@setup", "@nobody", "@cashier", "@supervisor", "@manager"];
+const USERS: [&str; 6] = [
+    "@setup",
+    "@chain",
+    "@nobody",
+    "@cashier",
+    "@supervisor",
+    "@manager",
+];
 
 pub struct TestCheckout {
     pub model: Model,
@@ -60,12 +67,12 @@ impl TestCheckout {
         self
     }
 
-    pub fn lane(&self) -> RefMut<'_, FakeLaneState> {
+    pub fn lane(&self) -> RefMut<'_, TestLane> {
         self.handle.0.borrow_mut()
     }
 
     /// Changes the lane's state, delivers the new view, and returns the result of the change.
-    pub fn set<T>(&mut self, change: impl FnOnce(&mut FakeLaneState) -> T) -> T {
+    pub fn set<T>(&mut self, change: impl FnOnce(&mut TestLane) -> T) -> T {
         let result = change(&mut self.lane());
         self.lane().publish_view();
         self.poll_lane();
@@ -114,7 +121,7 @@ impl TestCheckout {
                 }
                 "@down" => self.dispatch(Message::Lane(Update::Disconnected)),
                 "@delivery-note" => {
-                    for code in super::items::incoming_transfer().note_codes() {
+                    for code in self.set(TestLane::incoming_transfer).note_codes() {
                         self.run_script(&format!("{code} <Enter>"));
                     }
                 }
@@ -125,6 +132,7 @@ impl TestCheckout {
     }
 
     fn enter_token(&mut self, token: &str) {
+        let token = &token.replace("$code", &self.lane().code);
         let between = |open, close| token.strip_prefix(open)?.strip_suffix(close);
         if let Some(step) = between('[', ']') {
             let messages = ui::sheet::script_messages(&self.model, &expand_token(step));

@@ -1,6 +1,6 @@
 //! The drawer count and the end of day.
 
-use super::harness::{as_cashier, as_manager};
+use super::harness::{TestCheckout, as_cashier, as_manager};
 
 const SALE: &str = "{10001} <Enter> <Shift+F12>";
 const COUNT: &str = "[20.00=2] [review] [commit]";
@@ -82,7 +82,7 @@ fn a_new_store_ends_its_day_without_having_opened_it() {
             "[close-store]",
             &["The store's day is closed.", "Net sales: $2.79"],
         )
-        .check_texts("[done]", &["Closed", "Shut down", "any register first"]);
+        .check_texts("[done]", &["Closed", "Shut down"]);
     assert!(!checkout.model.is_signed_in());
     checkout.run_script("<Enter>");
     assert!(checkout.model.is_asking_for_pin());
@@ -102,14 +102,14 @@ fn an_interrupted_end_of_day_repeats_nothing() {
 #[test]
 fn the_end_of_day_lists_what_is_unfinished() {
     let mut checkout = as_manager("@missing-register");
-    checkout.set(|lane| lane.day.unreplicated_receipts = 1);
+
     checkout
         .check_texts(
             "{10001} <Enter> !EndOfDay",
             &["A sale is open at this register", "![Continue]"],
         )
         .check_texts("[done] <F7> !EndOfDay", &["On hold", "Whole wheat"])
-        .then(&format!("[continue] {COUNT}"), "1 sale has not synced")
+        .then(&format!("[continue] {COUNT}"), "sales are synced")
         .check_texts(
             "[close-day] [continue]",
             &["Register 2 is not reporting", "[Close store's day anyway]"],
@@ -145,4 +145,31 @@ fn a_later_drawer_is_never_asked_for_its_starting_cash_at_the_count() {
     let recount = "[recount] [20.00=4] [review] [commit]";
     as_manager(first.trim_end_matches(" [done]"))
         .check_texts(recount, &["Expected: $100.00", "Counted: $80.00"]);
+}
+
+#[test]
+fn the_end_of_day_counts_the_sales_that_have_not_synced() {
+    as_manager(&format!("@offline {SALE} !EndOfDay"))
+        .then(&format!("[continue] {COUNT}"), "1 sale has not synced");
+}
+
+#[test]
+fn the_end_of_day_names_the_cards_that_were_approved_offline() {
+    as_manager("{10001} <Enter> <F11> @approved-offline !EndOfDay [continue] [review] [commit]")
+        .assert_shows("$2.85 in offline card payments");
+}
+
+#[test]
+fn a_closed_register_says_which_one_to_switch_on_first() {
+    for (store, expected) in [
+        ("@chain", "any register first"),
+        ("@nobody", "switch it on first"),
+    ] {
+        let mut checkout = TestCheckout::new().after(store);
+        checkout.set(|lane| lane.store().grow_to(2));
+
+        let close =
+            "!EndOfDay [continue] [review] [commit] [close-day] [continue] [close-store] [done]";
+        checkout.then(&format!("@manager {close}"), expected);
+    }
 }

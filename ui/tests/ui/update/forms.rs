@@ -17,7 +17,10 @@ const FORMS: &[(&str, bool)] = &[
     ("!OpenDrawer 200.00 <Ctrl+Enter> !CashDrop", false),
     ("<Shift+F12> <Enter> !NoSale", true),
     ("!GiftCard G-1 <Enter>", false),
-    ("@cut {10004} <Enter> SPRING:7 <Enter> <Shift+F12>", false),
+    (
+        "@offline {10004} <Enter> SPRING:7 <Enter> <Shift+F12>",
+        false,
+    ),
 ];
 
 fn commands_after(checkout: &mut TestCheckout, script: &str) -> Vec<&'static str> {
@@ -77,7 +80,7 @@ fn an_item_that_a_field_took_is_sold_with_the_next_one() {
 #[test]
 fn a_form_closes_with_its_sale() {
     let mut checkout = as_cashier(SALE).after("<F6>");
-    checkout.set(|lane| lane.register.cart = None);
+    checkout.set(|lane| lane.store().play(1, "suspend"));
     checkout.assert_no_sheet();
 }
 

@@ -4,7 +4,9 @@ use expect_test::expect;
 use model::{Command, StockCommand};
 
 use super::harness::{TestCheckout, as_cashier, as_manager, as_supervisor, check};
-use crate::support::items::UNKNOWN_BARCODE;
+use crate::support::market;
+
+const UNKNOWN_BARCODE: &str = "4006381333931";
 
 fn stock_commands(checkout: &TestCheckout) -> Vec<String> {
     let state = checkout.lane();
@@ -92,7 +94,10 @@ fn a_custom_amount_in_an_age_restricted_department_asks_for_the_age() {
 
 #[test]
 fn a_sold_barcode_is_named_later_with_its_price() {
-    let mut checkout = as_manager(&format!("!Items [{UNKNOWN_BARCODE}]"));
+    let sale = format!(
+        "{UNKNOWN_BARCODE} <Enter> !CustomAmount [department=grocery] [price=4.50] [sell] <Shift+F12>"
+    );
+    let mut checkout = as_manager(&sale).after(&format!("!Items [{UNKNOWN_BARCODE}]"));
     checkout.assert_texts(&["Price: <4.50>", "Department: <Grocery>"]);
     checkout.then("Honey [save]", "Saved: Honey, $4.50");
     assert!(!checkout.describe().contains(UNKNOWN_BARCODE));
@@ -102,7 +107,7 @@ fn a_sold_barcode_is_named_later_with_its_price() {
 #[test]
 fn a_delivery_is_entered_as_a_list_and_reviewed() {
     let mut checkout = check(expect![[r#"
-        $ @supervisor !Stock {10001} <Enter> {10002} <Enter> {10001} <Enter> <Enter> bananas <Enter> 2.5 <Enter> [review]
+        $ @supervisor @stocked !Stock {10001} <Enter> {10002} <Enter> {10001} <Enter> <Enter> bananas <Enter> 2.5 <Enter> [review]
         # Receive delivery (Review)
         Packing slip number (optional): <>
         Milk 1 l | 24 | +1 | 25
@@ -122,9 +127,11 @@ fn a_delivery_is_entered_as_a_list_and_reviewed() {
 #[test]
 fn a_refused_row_stays_and_no_row_is_recorded_twice() {
     let mut checkout = as_supervisor(
-        "!Stock {10001} <Enter> 3 <Enter> {10002} <Enter> 7 <Enter> {10004} <Enter> [review]",
+        "@stocked !Stock {10001} <Enter> 3 <Enter> {10002} <Enter> 7 <Enter> {10004} <Enter> [review]",
     );
-    checkout.set(|lane| lane.turn_into_fee("10002"));
+    let mut milk = market::items().remove(1);
+    milk.selling.fee = true;
+    checkout.set(|lane| lane.save_items(vec![milk]));
     checkout.run_script("[commit]");
     expect![[r#"
         # Receive delivery (Items)
@@ -147,7 +154,7 @@ fn every_item_prompt_finds_items_by_name() {
         ("!PriceCheck !Find lemon <Enter>", "Price: Lemon"),
         ("!PriceCheck {10002} <Enter>", "Price: Milk 1 l"),
         ("!BottleReturn 6*cola <Enter>", "6 Cola"),
-        ("!Stock milk <Enter>", "Milk 1 l | 24 | <1>"),
+        ("@stocked !Stock milk <Enter>", "Milk 1 l | 24 | <1>"),
         ("!ReturnWithoutReceipt !Find lemon <Enter>", "<4053>"),
     ] {
         as_manager(script).assert_shows(expected);
@@ -163,7 +170,7 @@ fn a_fraction_of_a_cent_is_saved_and_shown() {
 
 #[test]
 fn a_transfer_is_received_from_its_delivery_note_with_a_corrected_quantity() {
-    let mut checkout = as_supervisor("!Stock @delivery-note");
+    let mut checkout = as_supervisor("@stocked !Stock @delivery-note");
     checkout.assert_texts(&["Harbor Road (T-K7QF-1-0007)", "Milk 1 l | 24 | <12>"]);
     checkout
         .then("[quantity-1=10] [review]", "Milk 1 l | 24 | +10 | 34")

@@ -35,7 +35,7 @@ fn an_item_number_after_a_failed_card_is_not_cash() {
         .then("20.00 <F12>", "change 6.74");
 
     let mut checkout = as_cashier(SALE);
-    checkout.set(|lane| lane.has_terminal = false);
+    checkout.set(|lane| lane.store().attach_terminal(None));
     checkout
         .then("<F11>", "Refused")
         .then("4225 <Enter>", "> 1 Avocado");

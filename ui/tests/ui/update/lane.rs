@@ -57,10 +57,12 @@ fn debug_output_never_contains_a_pin() {
 
 #[test]
 fn a_badge_signs_in_unlocks_and_approves() {
-    let [cashier, supervisor, stranger] =
-        [101, 201, 999].map(|number| model::Pin::new_badge(number).0);
-    let mut checkout = as_cashier(&format!(
-        "@nobody {cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
+    let mut checkout = as_cashier("@nobody");
+    let [cashier, supervisor] = ["101", "201"].map(|id| checkout.lane().issue_badge(id));
+    let stranger = model::Pin::new_badge(999).0;
+
+    checkout.run_script(&format!(
+        "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
     ));
     assert!(checkout.model.is_locked());
     checkout.then(
@@ -131,8 +133,11 @@ fn a_lane_that_has_stopped_sells_nothing() {
     let mut checkout = as_cashier("");
     let message = "The journal could not be written.".to_owned();
     checkout.set(|state| {
-        state.trouble = Some(Mode::Stopped {
-            reason: message.clone(),
+        let reason = message.clone();
+        state.edit_status(move |status| {
+            status.mode = Mode::Stopped {
+                reason: reason.clone(),
+            }
         });
         state.problem = Some(LaneProblem::Stopped { message });
     });
@@ -172,12 +177,12 @@ fn a_response_with_an_unknown_ticket_is_ignored() {
 fn the_clock_advances_between_views() {
     let mut checkout = as_cashier("@nobody");
     let time = |checkout: &TestCheckout| checkout.model.now().unwrap().format_time();
-    assert_eq!(time(&checkout), "07:47");
-    assert_eq!(checkout.model.ms_to_next_minute(), Some(60_000));
-    checkout.dispatch(Message::Clock(59_999));
+    assert_eq!(time(&checkout), "09:00");
+    let rest_ms = checkout.model.ms_to_next_minute().unwrap();
+    checkout.wait(rest_ms - 1);
     assert_eq!(checkout.model.ms_to_next_minute(), Some(1));
-    checkout.dispatch(Message::Clock(60_000));
-    assert_eq!(time(&checkout), "07:48");
+    checkout.wait(1);
+    assert_eq!(time(&checkout), "09:01");
 }
 
 #[test]
@@ -252,18 +257,10 @@ fn a_scan_in_flight_during_a_takeover_is_listed_to_scan_again() {
 
 #[test]
 fn an_item_that_was_sold_in_ignorance_of_a_takeover_is_listed() {
-    let mut checkout = as_cashier("{10001} <Enter> {10002} <Enter>");
-    let open = Box::new(checkout.set(|lane| lane.register.cart.take()).unwrap());
+    let mut checkout = as_cashier("{10001} <Enter>");
+    checkout.set(support::TestLane::lose_sale);
 
-    let event = model::SaleEvent::Surrendered {
-        open,
-        to: 2,
-        lines_taken: 1,
-        at: support::NOW,
-    };
-    checkout.dispatch(Message::Lane(Update::TerminalEvent(Box::new(
-        model::Event::Sale(event),
-    ))));
+    checkout.run_script("{10002} <Enter> @online");
     checkout.assert_texts(&[
         "not sold: 2000000100029",
         "!2000000100012",
@@ -275,10 +272,8 @@ fn an_item_that_was_sold_in_ignorance_of_a_takeover_is_listed() {
 fn a_scan_that_arrives_after_a_takeover_does_not_open_the_next_sale() {
     for code in ["{10002}", "4011"] {
         let mut checkout = as_cashier(&format!("{{10001}} <Enter> @hold {code} <Enter>"));
-        checkout.set(|lane| {
-            lane.register.surrendered = lane.register.cart.take().map(|cart| (cart.id, 2))
-        });
-        checkout.run_script("@release");
+        checkout.set(support::TestLane::lose_sale);
+        checkout.run_script("@online @release");
 
         assert!(checkout.model.lines().is_empty() && checkout.model.prompt.is_none());
         assert!(

@@ -81,7 +81,7 @@ fn a_product_is_one_tile_and_then_a_grid_of_colors_and_ordered_sizes() {
         imported.sort_unstable();
         imported.rotate_left(1);
         let mut checkout = as_supervisor("");
-        checkout.set(|it| it.add_cardigan(&imported));
+        checkout.set(|it| it.save_items(crate::support::market::cardigan(&imported)));
         checkout.run_script("@later");
 
         let tiles = checkout.tiles().into_iter();

@@ -13,6 +13,8 @@ use super::harness::{TestCheckout, as_cashier, expand_token};
 use crate::support::GIFT_CARD;
 
 const LICENSE: &str = "@\n\nANSI 636000090002DL00410278DLDAQT00000001\nDCSEXAMPLE\nDACIDA\nDBB06061990\nDAG1 SAMPLE ST\n";
+/// Stands for the code of a badge that the lane issues.
+const BADGE: &str = "badge";
 const PIN: &str = "739155";
 
 /// The columns of the table: a scan, and the parts of it that must not be shown or kept afterward.
@@ -23,7 +25,7 @@ const SCANS: [(&str, &[&str]); 10] = [
     (";900017?", &[]),
     (GIFT_CARD, &[GIFT_CARD]),
     ("1R1AK7QF9XW2M4TB", &["9XW2M4TB"]),
-    ("]C09900000000000000000201", &["0000000201"]),
+    (BADGE, &[]),
     (LICENSE, &["T00000001", "EXAMPLE", "IDA", "0606", "SAMPLE"]),
     ("%B4111111111111111^KING/ADA^3012101?", &["41111", "KING"]),
     (PIN, &[PIN]),
@@ -98,9 +100,9 @@ places! {
     "WWWWWWRURW" "{10007} <Enter>" Place::Prompt(Missing::Age { .. }),
     "WWWWWWRWRW" "{10016} <Enter>" Place::Prompt(Missing::Price),
     "WWWWWWRWRW" "4131 <Enter>" Place::Prompt(Missing::Weight { .. }),
-    "WURUUURWRU" "{10017} <Enter>" Place::Prompt(Missing::Serial),
+    "WURURURWRU" "{10017} <Enter>" Place::Prompt(Missing::Serial),
     "WTTTTTRWRT" "20160 <Enter>" Place::Prompt(Missing::GiftCard { .. }),
-    "WURUUURWRU" "20161 <Enter>" Place::Prompt(Missing::Lot),
+    "WURURURWRU" "20161 <Enter>" Place::Prompt(Missing::Lot),
     "WWWWWWRWRW" "{10018} <Enter>" Place::Prompt(Missing::KitComponent { .. }),
     "WWWWWWRWRW" "@clash 900017 <Enter>" Place::Prompt(Missing::ItemOrCustomer),
     "URUUTRRURR" "<F9>" Place::Menu,
@@ -111,7 +113,7 @@ places! {
     "RRRRRRRURR" "@cardigan cardigan <Enter>" Place::Variants,
     "URUUTRRURR" "<F5>" Place::List(ListKind::Customers),
     "URUUTRRURR" "<F7> {10001} <Enter> <F7> <F7>" Place::List(ListKind::SuspendedSales),
-    "URUUTRRURR" "<F7> !TakeOver" Place::List(ListKind::OpenSales),
+    "URUUTRRURR" "<F7> @failed-register !TakeOver" Place::List(ListKind::OpenSales),
     "URUUTRRURR" "eva <F5> !Purchases" Place::List(ListKind::Purchases),
     "URUUTRRURR" "4053 <F10>" Place::List(ListKind::Price),
     "URUUTRRURR" "!ExplainPrice" Place::List(ListKind::PriceExplanation),
@@ -194,6 +196,7 @@ fn open(script: &str) -> TestCheckout {
     checkout.set(|lane| {
         lane.add_special_item("20160", |selling| selling.gift_card = true);
         lane.add_special_item("20161", |selling| selling.by_lot = true);
+        lane.change("@gift-balance");
     });
 
     checkout.run_script(&format!("{{10001}} <Enter> {script}"));
@@ -205,13 +208,24 @@ fn open(script: &str) -> TestCheckout {
 /// **R**efused, or was **T**aken by what is on screen. No row may contain `?` for a swallowed scan, or `!` for a leak.
 fn outcome(script: &str, reader: Reader, (code, secrets): (&str, &[&str])) -> char {
     let mut checkout = open(script);
+    let badge = (code == BADGE).then(|| checkout.set(|lane| lane.issue_badge("201")));
+    let scanned = badge
+        .as_ref()
+        .map_or(code.to_owned(), |badge| format!("]C0{badge}"));
+    let secrets = Vec::from_iter(
+        secrets
+            .iter()
+            .copied()
+            .chain(badge.as_ref().map(|it| &it[12..])),
+    );
+
     checkout.model.notice = None;
     let before = checkout.describe();
     checkout.lane().executed.clear();
-    reader.scan(&mut checkout, code);
+    reader.scan(&mut checkout, &scanned);
 
     let screen = checkout.describe();
-    let lane = checkout.lane();
+    let mut lane = checkout.lane();
     let model = &checkout.model;
     let outcome = if !model.outbox.is_empty() {
         'W'
@@ -231,7 +245,7 @@ fn outcome(script: &str, reader: Reader, (code, secrets): (&str, &[&str])) -> ch
     // Only a prompt or a field that asks for a number can take a PIN or a bearer code for its answer.
     let may_be_answer = [GIFT_CARD, PIN, SCANS[5].0].contains(&code)
         && (matches!(outcome, 'U' | 'T') || script == "!GiftCard");
-    let kept = format!("{screen} {:?} {:?}", lane.register, model.notice);
+    let kept = format!("{screen} {:?} {:?}", lane.register(), model.notice);
     let leak = secrets.iter().find(|secret| kept.contains(**secret));
     if leak.is_some() && !may_be_answer {
         '!'

@@ -6,7 +6,7 @@ use expect_test::expect;
 use ui::message::Message;
 
 use super::harness::{TestCheckout, as_manager, check};
-use crate::support::setup::{JOIN_CODE, UNSAVABLE_NAME};
+use crate::support::machine::{JOIN_CODE, UNSAVABLE_NAME};
 
 const CREATE_STORE: &str = "[new-store] [country=DE] [next] [name=Corner] [next] \
     [owner=Ada] [pin=2580] [pin-again=2580] [next] [next]";
@@ -101,11 +101,11 @@ fn a_store_can_be_set_up_by_keyboard() {
          Ada <Enter> 2580 <Enter> 2580 <Enter> <Shift+Tab> <Shift+Tab> <Enter> <Ctrl+Enter>",
     );
     checkout.assert_shows("(Devices)");
-    let new = checkout.lane().new_store.clone().unwrap();
+    let new = checkout.lane().machine.new_store.clone().unwrap();
     assert_eq!((&*new.country, &*new.time_zone), ("DE", "Europe/Berlin"));
     assert!(new.with_sample_data && new.tax_included);
-    checkout.then("<Enter>", "W3RF-7KQ2-M9XD-4HBT-ZC6N-8MWA-G5QE");
-    checkout.run_script("<Ctrl+Enter> {10001} <Enter>");
+    checkout.then("<Enter>", "# Recovery key");
+    checkout.run_script("<Ctrl+Enter> milk <Enter>");
     checkout.assert_lines(1);
 }
 
@@ -119,7 +119,16 @@ fn setup_cannot_be_closed_and_keeps_its_input_after_a_failure() {
         "[new-store] [next] [name=Corner] [next] [next] [next]",
         "(Devices)",
     );
-    assert_eq!(checkout.lane().new_store.clone().unwrap().owner_name, "Ada");
+    assert_eq!(
+        checkout
+            .lane()
+            .machine
+            .new_store
+            .clone()
+            .unwrap()
+            .owner_name,
+        "Ada"
+    );
 }
 
 #[test]
@@ -152,10 +161,18 @@ fn a_wrong_join_code_returns_to_the_code_and_says_where_to_get_one() {
 #[test]
 fn an_expired_join_code_is_no_longer_shown() {
     let mut checkout = as_manager("!Invite");
-    checkout.assert_texts(&[JOIN_CODE, "Join an existing store"]);
-    checkout.dispatch(Message::Clock(11 * 60_000));
+    let shows_code = |checkout: &TestCheckout| {
+        checkout
+            .describe()
+            .split_whitespace()
+            .any(|word| lane::InvitationCode::parse(word).is_ok())
+    };
+    checkout.assert_shows("Join an existing store");
+    assert!(shows_code(&checkout));
+
+    checkout.dispatch(Message::Clock(61 * 60_000));
     checkout.assert_texts(&["The code has expired", "[New code]"]);
-    assert!(!checkout.describe().contains(JOIN_CODE));
+    assert!(!shows_code(&checkout));
 }
 
 #[test]

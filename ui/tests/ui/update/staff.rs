@@ -17,7 +17,7 @@ fn notice(checkout: &TestCheckout) -> String {
 }
 
 fn signed_in(checkout: &TestCheckout) -> String {
-    checkout.lane().register.cashier.clone().unwrap().name
+    checkout.lane().register().cashier.clone().unwrap().name
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn whoever_unlocks_is_signed_in_and_keeps_the_sale() {
 #[test]
 fn scans_wait_for_the_unlock_but_payments_are_dropped() {
     let mut checkout = as_cashier("@hold {10001} <Enter> {10002} <Enter> <F11>");
-    checkout.set(|lane| lane.register.locked = true);
+    checkout.run_script("@locked");
     checkout.run_script("@release 9999 <Enter>");
     assert_eq!(checkout.model.queued_codes().len(), 2);
     checkout.run_script("1234 <Enter>");
@@ -70,7 +70,7 @@ fn scans_wait_for_the_unlock_but_payments_are_dropped() {
 fn refused_scans_are_listed_after_the_unlock() {
     let receipt = "{10001} <Enter> 4225 <Enter> 20.00 <F12> 1-000001 <F8> <F8>";
     let mut checkout = as_cashier(receipt).after("@hold {10002} <Enter> {10007} <Enter>");
-    checkout.set(|lane| lane.register.locked = true);
+    checkout.run_script("@locked");
     checkout.run_script("@release 1234 <Enter>");
     assert_eq!(checkout.model.refused_scans().len(), 2);
 }
@@ -157,7 +157,7 @@ fn a_request_from_another_register_is_answered_even_while_locked() {
         checkout.run_script("201 <Enter> 2222 <Enter>");
         assert_eq!(
             notice(&checkout),
-            format!("{expected} Nia Fairweather. Return · 3 items · $15.45")
+            format!("{expected} Nia Fairweather. Return · 3 items · $11.52")
         );
         assert!(checkout.model.is_locked() && checkout.model.approval_requests().is_empty());
     }
@@ -192,7 +192,7 @@ fn a_manager_adds_an_employee_at_a_cashiers_register() {
             "Lee Park | Cashier | 102 | Active",
         );
     checkout.run_script("<Esc> <Esc> <Esc>");
-    assert_eq!(checkout.lane().register.manager, None);
+    assert_eq!(checkout.lane().register().manager, None);
     assert_eq!(signed_in(&checkout), "Ann Miller");
     assert_eq!(
         signed_in(&checkout.after("!Lock 102 <Enter> 7391 <Enter>")),
@@ -203,11 +203,7 @@ fn a_manager_adds_an_employee_at_a_cashiers_register() {
 #[test]
 fn a_managers_sheet_does_not_reappear_after_the_register_locks() {
     let mut checkout = as_cashier(&format!("!Employees {MANAGER_PIN}"));
-    checkout.set(|lane| {
-        lane.register.locked = true;
-        lane.register.manager = None;
-    });
-    checkout.run_script("1234 <Enter>");
+    checkout.run_script("@locked 1234 <Enter>");
     assert!(!checkout.model.is_locked() && checkout.model.sheet().is_none());
 }
 
@@ -224,10 +220,7 @@ fn a_manager_resets_a_pin_and_deactivates_but_not_the_last_manager() {
         "{}",
         notice(&checkout)
     );
-    assert_eq!(
-        checkout.set(|lane| lane.staff().employees[0].pin_hash.clone()),
-        "7391"
-    );
+    assert_eq!(checkout.lane().pin_of("101"), "7391");
 }
 
 #[test]
@@ -235,13 +228,13 @@ fn the_recovery_key_replaces_a_forgotten_pin() {
     let script = "!ForgotPin [key=W3RF] [pin=7391] [pin-again=7391] [recover]";
     let mut checkout = as_cashier("@nobody").after(script);
     assert!(notice(&checkout).starts_with("That is not this store's recovery key."));
-    checkout.run_script("[key=W3RF-7KQ2-M9XD-4HBT-ZC6N-8MWA-G5QE] [recover]");
+    checkout.run_script("@recovery-key [key=$code] [recover]");
     assert_eq!(signed_in(&checkout), "Mia Novak");
 }
 
 #[test]
 fn a_back_office_change_is_shown_to_a_cashier_but_approved_by_a_manager() {
-    let checkout = as_cashier("!BackOffice [code=222222] [look-up]");
+    let checkout = as_cashier("@browser-change !BackOffice [code=$code] [look-up]");
     let page = checkout.model.sheet_page().expect("the request");
     assert!(page.find("confirm").is_none());
     let checkout = checkout.after(&format!("[as-manager] {MANAGER_PIN}"));

@@ -17,6 +17,9 @@ fn enter_and_the_scanner_commit_no_value_on_any_screen() {
     for (name, steps) in all_scenes() {
         for input in inputs {
             let mut checkout = open_scene(0, Language::English, &steps);
+            if input == GIFT_CARD && !name.starts_with("setup") {
+                checkout.run_script("@gift-balance");
+            }
             checkout.lane().executed.clear();
             checkout.run_script(&format!(
                 "{input} <Enter> <Enter> @later {input} <Enter> <Enter> <Enter>"
@@ -44,7 +47,7 @@ const VALUE_PLACES: [(&str, &str); 9] = [
     ("<F3>", "<Ctrl+Enter>"),
     ("<F6>", "<Ctrl+Enter>"),
     ("!CustomAmount", "<Ctrl+Enter>"),
-    ("6035710000000001 <Enter>", "<Ctrl+Enter>"),
+    ("@gift-balance 6035710000000001 <Enter>", "<Ctrl+Enter>"),
     ("!Check 7 <Enter>", "<Ctrl+Enter>"),
 ];
 
@@ -280,4 +283,33 @@ fn more_cannot_stay_in_a_drawer_than_was_counted() {
             "[stays=60.00] [commit]",
             &["Stays in the drawer: $60.00", "Bank deposit: $40.00"],
         );
+}
+
+#[test]
+fn a_count_is_never_taken_for_a_weight() {
+    for script in [
+        "3*4011 <Enter>",
+        "3* <Enter> 4011 <Enter>",
+        "3*bananas <Enter>",
+    ] {
+        as_cashier(script).assert_texts(&["Weight(Kilogram)", "!3.000"]);
+    }
+    as_cashier("3.0*4011 <Enter>").assert_shows("3.000 kg Bananas");
+}
+
+#[test]
+fn a_gift_card_is_loaded_twice_only_after_a_question() {
+    let load = "20160 <Enter> 6035710000005671 <Enter> <Ctrl+Enter>";
+    as_cashier("@gift-cards")
+        .after(load)
+        .then(load, "a second time?")
+        .then("<Ctrl+Y>", "due 50.00");
+}
+
+#[test]
+fn a_new_price_names_the_discount_that_still_applies() {
+    as_manager(SALE).then(
+        "10 <F6> <Ctrl+Enter> 5.00 <F6>",
+        "New price: $5.00, then 10% off",
+    );
 }

@@ -16,10 +16,7 @@ impl TestWindow {
         checkout.lane().relocate(price, locale);
         checkout.wait(self.screen.ctx.input(|input| input.time * 1000.0) as u64);
 
-        let checkout = checkout.after("@cashier").after(script);
-        self.handle = checkout.handle.clone();
-        *self.screen.state_mut() = checkout.into_window();
-        self.screen.run();
+        self.continue_from(checkout.after("@cashier").after(script));
     }
 
     /// Screen readers get the whole of a truncated text, so reading the screen does not reveal one.

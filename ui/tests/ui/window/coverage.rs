@@ -21,7 +21,8 @@ use crate::scenes::{all_scenes, open_scene};
 /// The situations from which the search starts, as scene steps. None of them has a panel or a sheet open, so
 /// the search must find its own way into those.
 const SITUATIONS: &[&str] = &[
-    "@euros @points-and-ebt @print-jobs @waiting @request @request <F5> eva <Enter>",
+    "@euros @points-and-ebt @print-jobs @request @request <F5> eva <Enter>",
+    "@waiting",
     "@supervisor @print-jobs 4225 <Enter> <Shift+F12>",
     "@supervisor !BottleReturn {10005} <Enter>",
     "@supervisor 2*4225 <Enter> <Shift+F12> 4225 <Enter>",
@@ -141,6 +142,9 @@ fn place(model: &Model) -> String {
             list.kind.title_id(),
             model.entry.text().len().min(2)
         ),
+        Some(Panel::Payment(ui::payment::PaymentPanel::Methods { entries, .. })) => {
+            format!("{entries:?}")
+        }
         Some(panel) => format!("{:?}", std::mem::discriminant(panel)),
         None => format!(
             "{:?} {}",

@@ -113,6 +113,8 @@ plays! {
         {10001}, 20.00, F12, +Change due, F9, [Manager], [Training], -Change due, -Training mode";
     a_long_receipt_has_pages: "{10001}, {10002}, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, \
         Shift+F12, 1-000001, F8, [Return items], -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +returning 1 of 1";
+    a_discount_that_the_sale_no_longer_covers_says_so: "F9, [Sign out], 401, Enter, 4444, Enter, {10001}, {10010}, F6, [Whole sale], \
+        [Amount], 5.00, Ctrl+Enter, -not given, F4, +$5.00 off is not given";
     customer_savings_are_shown: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
     every_tender_can_be_reached: "{10001}, 0.11, F12, 0.22, F12, 0.33, F12, 0.44, F12, 0.55, F12, -0.11, \
         [More payments], +0.11";
@@ -137,7 +139,9 @@ fn approvals_and_head_office_lag_do_not_shift_the_layout() {
     assert!(before.is_subset(&button_bounds(&window)));
     let screen_text = window.visible_text();
     assert_eq!(
-        window.set(|state| state.hq.lag_entries = 1).visible_text(),
+        window
+            .show_status(|status| status.hq.lag_entries = 1)
+            .visible_text(),
         screen_text
     );
 }
@@ -146,14 +150,14 @@ fn approvals_and_head_office_lag_do_not_shift_the_layout() {
 fn an_open_exception_is_indicated_without_shifting_the_layout() {
     let mut window = TestWindow::after("-Manager review needed");
     let before = button_bounds(&window);
-    window.set(|state| state.exceptions = 1);
+    window.show_status(|status| status.exceptions = 1);
     assert!(before.is_subset(&button_bounds(&window)));
     window.play("[Manager review needed], +needs a manager's PIN, -overspent, Escape");
     window.play(
         "F9, [Sign out], 401, Enter, 4444, Enter, [Manager review needed], +was $200.00 over",
     );
     window.play("[Back office], +Phone access is off");
-    window.set(|state| state.exceptions = 0);
+    window.show_status(|status| status.exceptions = 0);
     window.play("-Manager review needed");
 }
 
@@ -247,9 +251,7 @@ fn the_fonts_cover_every_text() {
 #[test]
 fn a_printer_error_without_waiting_jobs_is_shown_alone() {
     TestWindow::signed_in()
-        .set(|state| {
-            state.attach_printer(0, Some("The drawer did not open: switch the printer on"))
-        })
+        .set(|state| state.show_printer(0, Some("The drawer did not open: switch the printer on")))
         .play("+The drawer did not open: switch the printer on, -print job");
 }
 
@@ -257,11 +259,19 @@ fn a_printer_error_without_waiting_jobs_is_shown_alone() {
 fn the_status_bar_says_what_to_do() {
     let mut window = TestWindow::signed_in();
     window
-        .set(|state| state.attach_printer(1, Some("the printer cannot be reached: switch it on")))
+        .set(|state| state.show_printer(1, Some("the printer cannot be reached: switch it on")))
         .play("+1 print job is waiting. Switch it on");
-    window.play("@offline, +3 sales to sync. Gift cards");
     window
-        .set(|state| state.warnings.push("Receipts are not signed.".to_owned()))
+        .show_status(|status| {
+            status.mode = Mode::Offline {
+                unreplicated: 3,
+                since: None,
+            };
+            status.unreplicated_sales = 3;
+        })
+        .play("+3 sales to sync. Gift cards");
+    window
+        .show_status(|status| status.warnings.push("Receipts are not signed.".to_owned()))
         .play("[Registers], +Receipts are not signed.");
 }
 

@@ -23,8 +23,8 @@ plays! {
 
 #[test]
 fn a_product_is_reached_by_its_photo_and_a_grid_with_the_stock() {
-    let mut window = TestWindow::scene("@cashier @sizes @later");
-    window.screen.run_steps(3);
+    let mut window = TestWindow::scene("@chain @sizes @cashier @later");
+    window.touch("More tiles");
     assert!(window.model().photos.values().any(Option::is_some));
     window.play("[Merino Wool Shawl Collar Cardigan], +Heather Gray, +XL, +2 here, +5 away");
 }

@@ -107,7 +107,10 @@ impl TestWindow {
     fn open(&mut self, size: [f32; 2], steps: &str) {
         self.screen.set_size(vec2(size[0] + 16.0, size[1] + 16.0));
         let now_ms = self.screen.ctx.input(|input| input.time * 1000.0);
-        let scene = open_scene(now_ms as u64, Language::English, steps);
+        self.continue_from(open_scene(now_ms as u64, Language::English, steps));
+    }
+
+    fn continue_from(&mut self, scene: support::script::TestCheckout) {
         self.handle = scene.handle.clone();
         *self.screen.state_mut() = scene.into_window();
         self.screen.run();
@@ -117,7 +120,7 @@ impl TestWindow {
         self.screen.state().model()
     }
 
-    fn lane(&self) -> std::cell::RefMut<'_, support::FakeLaneState> {
+    fn lane(&self) -> std::cell::RefMut<'_, support::TestLane> {
         self.handle.0.borrow_mut()
     }
 
@@ -164,11 +167,17 @@ impl TestWindow {
         );
     }
 
-    fn set(&mut self, change: impl FnOnce(&mut support::FakeLaneState)) -> &mut TestWindow {
+    fn set(&mut self, change: impl FnOnce(&mut support::TestLane)) -> &mut TestWindow {
         change(&mut self.lane());
         self.lane().publish_view();
         self.screen.run();
         self
+    }
+}
+
+impl TestWindow {
+    fn show_status(&mut self, edit: impl Fn(&mut api::LaneStatus) + 'static) -> &mut TestWindow {
+        self.set(|lane| lane.edit_status(edit))
     }
 }
 
@@ -185,7 +194,8 @@ fn a_sale_can_be_completed_by_touch_only() {
 
 #[test]
 fn all_four_lane_modes_are_shown() {
-    let since = Some(support::NOW);
+    let mut window = TestWindow::signed_in();
+    let since = window.model().now();
     let reason = "The disk is full.".to_owned();
     let states = [
         (Mode::Connected, "Connected"),
@@ -201,13 +211,12 @@ fn all_four_lane_modes_are_shown() {
                 unreplicated: 12,
                 since,
             },
-            "Offline since 07:47. You can keep selling.",
+            "Offline since 09:00. You can keep selling.",
         ),
         (Mode::Stopped { reason }, "Do not sell here."),
     ];
-    let mut window = TestWindow::signed_in();
     for (mode, text_shown) in states {
-        window.set(|state| state.trouble = Some(mode));
+        window.show_status(move |status| status.mode = mode.clone());
         window.assert_shows(text_shown);
     }
 }
@@ -217,18 +226,17 @@ fn a_manager_continues_without_an_absent_register_by_touch() {
     let mut window = TestWindow::after(
         "{10001}, [Registers], -Work without a register, [Done], [More], [Manager], -Work without a register",
     );
-    window.play("@waiting, +Switch on Lane 2, +Work without a register");
+    window.play("@waiting, +Switch on Register 2, +Work without a register");
     window.play("[Registers], +Needed: switch it on, +Switched off");
 
     // A stray Enter does not accept the risk.
     window.play(
-        "[Work without a register], Enter, +without Lane 2, +per register per day, +$1000.00",
+        "[Work without a register], Enter, +without Register 2, +per register per day, +$1000.00",
     );
     window.play("[1], [0], [1], [Enter], [1], [2], [3], [4], [Enter]");
-    window.play("+Switch on Lane 2, +Accept the risk, ArrowUp, [4], [0], [1], [Enter]");
+    window.play("+Switch on Register 2, +Accept the risk, ArrowUp, [4], [0], [1], [Enter]");
     window.play("[4], [4], [4], [4], [Enter], +working again, +Whole wheat bread 500 g");
-    let state = window.lane();
-    let cashier = state.register.cashier.as_ref().expect("a cashier");
+    let cashier = window.lane().register().cashier.expect("a cashier");
     assert_eq!(cashier.employee.0, "101");
 }
 

@@ -6,10 +6,10 @@ use ui::receipt_code::{TEXT_BYTES_MAX, receipt_code_text};
 use ui::registers::choose_dots;
 
 use super::*;
-use crate::support::FakeLaneState;
+
 use crate::support::devices::BROKEN_PRINTER;
 
-const OFFER: &str = "Take over 7 items, $18.74?";
+const OFFER: &str = "Take over 7 items, $18.64?";
 
 impl TestWindow {
     fn offers_takeover(&mut self) -> bool {
@@ -20,7 +20,11 @@ impl TestWindow {
 
     fn with_offer() -> TestWindow {
         let mut window = TestWindow::signed_in();
-        assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
+        assert!(
+            window
+                .set(|lane| lane.change("@failed-register"))
+                .offers_takeover()
+        );
         window
     }
 
@@ -35,7 +39,7 @@ impl TestWindow {
 fn an_idle_register_takes_over_with_one_touch_or_one_key() {
     for input in ["[Take over]", "F7"] {
         let mut window = TestWindow::with_offer();
-        window.play(&format!("+Lane 2 is down., @hold, {input}"));
+        window.play(&format!("+Register 2 is down., @hold, {input}"));
         assert!(matches!(
             window.lane().deferred[..],
             [(
@@ -69,10 +73,15 @@ fn the_offer_ends_when_it_is_dismissed_taken_or_outdated() {
     let endings: [fn(&mut TestWindow); 5] = [
         |it| it.touch("Not now"),
         |it| it.play("Escape"),
-        |it| it.lane().open_sales.clear(),
-        |it| _ = it.set(|state| state.down_lanes.clear()),
+        |it| _ = it.set(|lane| lane.store().play(3, "in 401 4444; take over 2")),
+        |it| {
+            it.set(|lane| {
+                lane.store().switch_on(2);
+                lane.store().wait_for_recovery();
+            });
+        },
         // This register is the one that lost its connection.
-        |it| _ = it.set(|state| state.down_lanes = vec![2, 3]),
+        |it| it.play("@offline"),
     ];
     for (index, end) in endings.into_iter().enumerate() {
         let mut window = TestWindow::with_offer();
@@ -86,8 +95,12 @@ fn the_offer_ends_when_it_is_dismissed_taken_or_outdated() {
 fn a_register_that_is_down_has_a_dot_however_many_there_are() {
     let mut window = TestWindow::signed_in_at(size_in_points([1024.0, 600.0]), Language::German);
     window.set(|state| {
-        state.lane_count = 24;
-        state.down_lanes = vec![9, 23];
+        state.add_lanes_to_status(24);
+        state.edit_status(|status| {
+            [8, 22]
+                .into_iter()
+                .for_each(|index| status.lanes[index].reachable = false)
+        });
     });
     window.assert_shows("2 Kassen sind ausgefallen.");
     assert!(window.truncated_texts().is_empty());
@@ -109,7 +122,7 @@ fn a_discovered_printer_is_saved_and_tested_by_touch() {
     let mut window = TestWindow::with_devices_sheet();
     window.play("[Set up printer], [EPSON TM-m30III], [Save and test], +A test page was sent");
     window.play("[Set up terminal], [Standalone terminal], +Cashiers type the amount");
-    let setup = window.lane().devices.clone();
+    let setup = window.lane().machine.devices.clone();
     let address = "192.168.1.50:9100".to_owned();
     assert_eq!(
         setup.printer,
@@ -136,7 +149,7 @@ fn the_mail_password_is_never_on_screen() {
     window.play("[Set up email], store@example.com");
     window.play("Tab, smtp.example.com, Tab, store, Tab, hunter, -hunter");
     window.play("[Save and test], +A test message was sent to store@example.com.");
-    assert!(window.lane().devices.has_mail_password);
+    assert!(window.lane().machine.devices.has_mail_password);
 }
 
 #[test]
@@ -179,31 +192,22 @@ fn without_a_printer_the_receipt_itself_is_offered_as_a_qr_code() {
 #[test]
 fn the_start_of_day_confirms_what_stayed_and_never_takes_a_scan() {
     let morning = || {
+        let mut checkout = support::script::TestCheckout::new();
+        let evening = "in 401 4444; drawer 109.23; count 109.23x1 stays 109.23; close day; z; out";
+        checkout.set(|lane| lane.store().play(1, evening));
+
         let mut window = TestWindow::signed_in();
-        window.set(|lane| {
-            let stays = money::Money::from_minor(10_923, money::Currency::USD);
-            let mut at = lane.register.cashier.as_ref().unwrap().since;
-            at.unix_ms -= 36_000_000;
-            lane.register.last_count = Some(Box::new(model::ClosingCount {
-                counted: stays,
-                expected: stays,
-                others: Default::default(),
-                stays,
-                dropped: stays.times(0),
-                day: at.business_day(),
-                at,
-            }));
-        });
+        window.continue_from(checkout.after("@next-morning @cashier"));
         window.assert_shows("$109.23 stayed in the drawer.");
         window
     };
 
     let mut window = morning();
     window.touch("Confirm amount");
-    assert_eq!(window.lane().register.float_minor, 10_923);
+    assert_eq!(window.lane().register().float_minor, 10_923);
 
     let mut window = morning();
     window.play("10001, Enter");
-    let register = &window.lane().register;
+    let register = window.lane().register();
     assert!(register.cart.is_some() && register.drawer.is_none());
 }
