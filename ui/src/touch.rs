@@ -87,6 +87,13 @@ impl Model {
         });
     }
 
+    /// Lets the next touch press the same key without a question, once there has been time to read its label.
+    pub(crate) fn expect_same_touch(&mut self) {
+        if let Some(last) = &mut self.last_touch {
+            last.was_questioned = true;
+        }
+    }
+
     /// Returns whether two touches press one key that people tap quickly on purpose, such as a digit or a tile.
     fn is_counting(&self, first: &Message, second: &Message) -> bool {
         match (first, second) {
@@ -121,6 +128,8 @@ impl Model {
             | Message::AcceptTakeover
             | Message::ConfirmStartingCash => true,
             Message::Do(Action::Total) => self.typed_amount().is_some(),
+            // This drops the item that the prompt is about.
+            Message::Do(Action::Back) => self.prompt.is_some() && self.entry.is_empty(),
             Message::Do(action) => matches!(
                 action,
                 Action::ExactCash | Action::Card | Action::Commit | Action::Yes

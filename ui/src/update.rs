@@ -426,6 +426,10 @@ fn handle_action(model: &mut Model, action: Action) {
         _ => None,
     };
     if let Some(id) = reason_id {
+        // Digits that stayed behind would become the start of the next input.
+        if !model.is_asking_for_pin() && crate::pending::may_be_code(model.entry.text()) {
+            handle_action(model, Action::Submit);
+        }
         return model.notify(NoticeKind::Refused, model.localize(id), "");
     }
     // A name that still waits for its search results comes before this key.

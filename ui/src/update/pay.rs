@@ -110,14 +110,23 @@ pub(super) fn request(
     let doubt = is_large.then(|| t!(model, "confirm-cash", given = money, due = sale.due.abs()));
     // These amounts are so common that they cannot be worth a question, even if an item has their number.
     let is_usual = money == sale.due.abs() || suggested_cash_amounts(sale.due).contains(&money);
-    let check = Check::new(
+    let mut check = Check::new(
         attempt.label(model),
         doubt,
         if is_usual { "" } else { typed },
     );
 
+    // A warning would not say that the digits are an item's code, so one question covers both.
+    let mut confirmed = None;
+    if check.digits.is_some() && model.payment.is_balance_unseen {
+        check
+            .doubt
+            .get_or_insert(t!(model, "payment-total-changed", amount = sale.due.abs()));
+        confirmed = Some(PaymentWarning::TotalChanged);
+    }
+
     super::lookups::forget(model, typed);
-    values::checked(model, check, |model| proceed(model, attempt, None));
+    values::checked(model, check, |model| proceed(model, attempt, confirmed));
 }
 
 /// Shows the first warning that follows the `confirmed` one, or sends the tender if there is none.
@@ -255,7 +264,7 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
 
 pub(super) fn show_failure(model: &mut Model, failure: CardFailure, amount: Money, reason: &str) {
     // Trying again is a new decision, even with the same key.
-    model.last_touch = None;
+    model.expect_same_touch();
     model.play_sound(Sound::Refused);
     model.notice = None;
     let reason = capitalize(reason);

@@ -6,7 +6,7 @@ use crate::commands::{Action, ScreenState, command_info};
 use crate::entry::{ENTRY_CHARS_MAX, EntryText, is_barcode};
 use crate::input::{Input, OWN_CODE_CHARS_MIN, is_label};
 use crate::message::Sound;
-use crate::pending::{Check, may_be_code};
+use crate::pending::{Check, Lookup, may_be_code};
 use crate::sheet::{
     BackBehavior, ButtonEmphasis, DISCARD, KEEP_EDITING, OpenSheet, Page, PageControl, SheetButton,
     SheetEvent, SheetField, SheetFieldKind, SheetInput, SheetState, TypedRun,
@@ -371,8 +371,21 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
             })
         }
         Action::Erase | Action::Clear => {}
+        _ if typed
+            .as_ref()
+            .is_some_and(|run| is_stray_code(&page, run, action)) =>
+        {
+            handle_enter(model, &page, typed)
+        }
         _ => handle_shortcut(model, &page, action),
     }
+}
+
+/// Returns whether digits that were typed beside the sale are of no use to the key that follows them. They are then
+/// more likely an item's code that was ended with the wrong key.
+fn is_stray_code(page: &Page, run: &TypedRun, action: Action) -> bool {
+    let is_committed = run.undo.is_some() && action == Action::Commit;
+    page.is_beside_sale && may_be_code(run.text.text()) && !is_committed
 }
 
 /// Presses the button that has an action's key, or performs one of the actions of the status bar. The other
@@ -505,7 +518,12 @@ fn handle_scan(model: &mut Model, page: &Page, input: Input) {
                 enter::submit(model);
             }
         }
-        Input::Typed(_) | Input::Amount(_) if page.is_beside_sale => model.warn("not-an-answer"),
+        Input::Typed(text) | Input::Amount(text) if page.is_beside_sale => {
+            model.warn("not-an-answer");
+            if may_be_code(&text) {
+                lookups::start(model, Lookup::Code(text));
+            }
+        }
         Input::Scan(code) | Input::Typed(code) | Input::Amount(code) => {
             super::refused_scans::record_ignored(model, &code);
             model.warn("sheet-scan-ignored");

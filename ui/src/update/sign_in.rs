@@ -210,9 +210,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         model.notice = None;
         model.prompt.take_if(|prompt| !prompt.command.may_wait());
         model.pending_approval = None;
-        model
-            .outbox
-            .retain(|queued| connection::may_wait(&queued.job));
+        connection::drop_jobs(model, connection::may_wait);
         // The manager's sheets must not reappear for the cashier.
         if before.manager.is_some() {
             model.sheets.clear();

@@ -313,3 +313,35 @@ fn a_new_price_names_the_discount_that_still_applies() {
         "New price: $5.00, then 10% off",
     );
 }
+
+#[test]
+fn digits_that_a_key_cannot_use_are_an_items_code() {
+    for place in [
+        "4011 <Enter>",
+        "{10007} <Enter>",
+        "<F3>",
+        "!VoidSale",
+        "!Check 7 <Enter> <Enter>",
+    ] {
+        for key in ["<F11>", "<F12>"] {
+            let mut checkout = as_manager(SALE).after(place).after(&format!("4225 {key}"));
+            if checkout.model.prompt.is_some() {
+                checkout.run_script("<Esc>");
+            }
+            checkout.assert_texts(&["> 1 Avocado", "due 13.26", "!typed"]);
+        }
+    }
+}
+
+#[test]
+fn a_code_that_is_typed_ahead_as_an_amount_is_still_questioned() {
+    as_cashier(SALE).then("@hold {10002} <Enter> 4225 <F12> @release", "Avocado): ");
+}
+
+#[test]
+fn a_bouncing_escape_key_drops_no_item() {
+    let mut checkout = as_cashier("{10016} <Enter> 4 <Esc>");
+    checkout.wait(200);
+    checkout.dispatch(Message::Do(ui::commands::Action::Back));
+    assert!(checkout.model.prompt.is_some());
+}
