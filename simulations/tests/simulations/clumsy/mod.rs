@@ -239,7 +239,7 @@ fn shows_refusal(model: &Model, article: &Article) -> bool {
             && model.notice_shown_ms >= article.scanned_at_ms
     };
     // An item that is on an open receipt is returned instead of sold.
-    let is_returned = |line: &&Line| line.code == article.code && label(line) == "MISTAKE";
+    let is_returned = |line: &&Line| line.item.0 == article.name && label(line) == "MISTAKE";
     // The refusal of a coupon or a receipt is a notice, which gives way to the next refusal.
     let is_listed = |scan: &model::RefusedScan| {
         [article.code.as_str(), article.name].contains(&scan.code.as_str())
@@ -279,6 +279,13 @@ struct World {
 }
 
 impl World {
+    /// Notes a scan, which closes a receipt that is only being looked at.
+    fn close_receipt(&mut self) {
+        for earlier in &mut self.scanned {
+            earlier.was_refused |= earlier.name == "RETURN";
+        }
+    }
+
     /// Compares an idle sale screen with what has changed hands.
     fn check(&mut self, model: &Model) -> Result<()> {
         let last = model
@@ -429,10 +436,21 @@ impl Cashier {
         for line in code.lines() {
             self.window.note(format!("scans {line}"));
             let (start, end) = line.split_at(line.len() / 2);
-            self.window.key(Message::Typed(start.to_owned()));
+            let is_typed = code.ends_with(PIN);
+            self.send_keys(start, is_typed);
             self.window.wait(self.rng.between(0, 8)).await;
-            self.window.key(Message::Typed(end.to_owned()));
+            self.send_keys(end, is_typed);
             self.window.key(Message::Do(Action::Submit));
+        }
+    }
+
+    /// Sends text key by key, as fast as a scanner. Text that a person types has no such timing.
+    fn send_keys(&mut self, text: &str, is_typed: bool) {
+        if is_typed {
+            return self.window.key(Message::Typed(text.to_owned()));
+        }
+        for key in text.chars() {
+            self.window.key(Message::Typed(key.into()));
         }
     }
 
@@ -444,10 +462,7 @@ impl Cashier {
         let (name, code) = (article.name, article.code.clone());
         // Where a PIN is expected, nobody rings up an item without a barcode.
         article.was_refused = code == PLU && self.window.model().is_asking_for_pin();
-        // A scan closes a receipt that is only being looked at.
-        for earlier in &mut self.world.scanned {
-            earlier.was_refused |= earlier.name == "RETURN";
-        }
+        self.world.close_receipt();
         self.world.scanned.push(article);
 
         let tile = name.split('-').next().unwrap_or(name).to_lowercase();
@@ -569,6 +584,7 @@ impl Cashier {
             }
             _ => return self.ring_extra_item().await,
         };
+        self.world.close_receipt();
         self.scan(&text).await;
     }
 
