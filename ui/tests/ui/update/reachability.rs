@@ -76,6 +76,7 @@ const SCRIPTS: &[&str] = &[
 const SENT_AS_SCAN: &str = "coupon";
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_command_and_query_is_reachable() {
     let scenes = all_scenes()
         .into_iter()

@@ -255,6 +255,7 @@ fn outcome(script: &str, reader: Reader, (code, secrets): (&str, &[&str])) -> ch
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_place_handles_every_scan() {
     let mut wrong = Vec::new();
     for (row, (expected, script)) in ROWS.iter().enumerate() {

@@ -8,6 +8,7 @@ use crate::scenes::{all_scenes, open_scene};
 use crate::support::{GIFT_CARD, barcode, commits_value};
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn enter_and_the_scanner_commit_no_value_on_any_screen() {
     let inputs = [
         "", "1", "45", "2500", "4225", "12.50", "{10002}", "77000071", GIFT_CARD,

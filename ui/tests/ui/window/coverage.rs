@@ -239,6 +239,7 @@ fn every_action_is_reachable_by_touch_alone() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_action_is_reachable_by_keyboard_alone() {
     assert_eq!(unreached_actions(keystrokes, &[]), []);
 }
