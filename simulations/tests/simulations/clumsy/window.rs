@@ -24,7 +24,7 @@ use ui::headless::{HeadlessScreen, SCREEN_SIZE, touch_events};
 use ui::message::Message;
 use ui::state::Model;
 
-use super::Press;
+use super::cashier::Press;
 
 /// How long after it was sent the lane may still start a command other than a scan.
 const COMMAND_DEADLINE: Duration = Duration::from_secs(5);
