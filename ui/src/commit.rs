@@ -52,10 +52,12 @@ impl Model {
                 let net = Quantity::from_milli((gross.milli() - tare).max(0), unit);
 
                 let quantity = self.locale().format_decimal(net);
+                let is_doubtful = self.quantity_doubt(&value).is_some();
+                let doubt = is_doubtful.then(|| t!(self, "doubt-price", price = quantity.as_str()));
                 let amount = price.for_quantity(net, Rounding::HalfUp);
                 Some(Commitment {
                     label: t!(self, "commit-sell", what = quantity, amount = amount),
-                    doubt: self.quantity_doubt(&value),
+                    doubt,
                     value,
                 })
             }

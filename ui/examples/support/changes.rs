@@ -1,6 +1,5 @@
 //! The situations that a script can bring about in the store.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use admin::{AdminCommand, AdminRequest, EmployeeEdit};
@@ -15,7 +14,6 @@ use lane::{AccessCall, AccessReply, BrowserForm, Origin};
 use model::{CardResponse, Pin};
 use money::Currency;
 
-use super::store::Sink;
 use super::{GIFT_CARD, TestLane, market};
 
 /// A sale of seven items, for $18.64.
@@ -101,6 +99,7 @@ impl TestLane {
     fn change_records(&mut self, step: &str) {
         let store = self.store();
         match step {
+            "@account" => store.edit(vec![market::customer(true)]),
             "@large-staff" => store.edit(market::large_staff()),
             "@many-tiles" => self.save_items(market::many_tiles()),
             "@gift-cards" => self.add_special_item("20160", |selling| selling.gift_card = true),
@@ -157,9 +156,10 @@ impl TestLane {
     fn change_surroundings(&mut self, step: &str) {
         let store = self.store();
         match step {
-            "@printer" => store.with_lane(1, async |lane| {
-                lane.checkout.attach_printer(Some(Arc::new(Sink)))
-            }),
+            "@printer" => {
+                let printer = store.printer.clone();
+                store.with_lane(1, async |lane| lane.checkout.attach_printer(Some(printer)));
+            }
             "@print-jobs" => {
                 self.change("@printer");
                 self.show_printer(2, None);
@@ -389,6 +389,7 @@ impl TestLane {
         let store = self.store();
         let form = BrowserForm {
             asks_pin: true,
+            summary: "Add Sam Okafor as a cashier".to_owned(),
             ..store.open_browser()
         };
         let request = Box::new(AdminRequest::new(AdminCommand::SaveEmployee(

@@ -222,6 +222,17 @@ pub fn large_staff() -> Vec<Record> {
         .collect()
 }
 
+pub fn customer(has_account: bool) -> Record {
+    let mut customer = Customer {
+        name: "Eva Lind".to_owned(),
+        tier: Tier::Gold,
+        phone: Some("555-0123".to_owned()),
+        ..Customer::new("900017".into())
+    };
+    customer.detail.on_account = has_account;
+    Record::Customer(customer)
+}
+
 pub fn settings() -> Settings {
     let mut settings = Settings {
         store_name: STORE_NAME.to_owned(),
@@ -233,7 +244,7 @@ pub fn settings() -> Settings {
     settings
 }
 
-/// Returns all that the store opens with. It has promotions only if its currency is the one that they are written in.
+/// Returns all that the store opens with. It has promotions only if it has the items and the currency that they name.
 pub fn records(settings: Settings, items: Vec<Item>) -> Vec<Record> {
     let has_promotions = settings.currency == Currency::USD && items.len() == ITEMS.len();
     let mut records = vec![
@@ -241,12 +252,7 @@ pub fn records(settings: Settings, items: Vec<Item>) -> Vec<Record> {
         employee("101", "Ann Miller", Role::Cashier, "1234"),
         employee("201", "Sam Ortega", Role::Supervisor, "2222"),
         employee("401", "Mia Novak", Role::Manager, "4444"),
-        Record::Customer(Customer {
-            name: "Eva Lind".to_owned(),
-            tier: Tier::Gold,
-            phone: Some("555-0123".to_owned()),
-            ..Customer::new("900017".into())
-        }),
+        customer(false),
     ];
 
     for (id, name, percent) in [("food", "Food", "2.25"), ("standard", "Sales tax", "8.25")] {

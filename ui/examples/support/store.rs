@@ -77,10 +77,13 @@ impl CardTerminal for Terminal {
     fn abort_request(&self, _: &CardRequest) {}
 }
 
-/// A printer and a mail server that accept everything.
-pub struct Sink;
+/// A printer that keeps the text of its documents.
+#[derive(Default)]
+pub struct Printer {
+    pub paper: Mutex<String>,
+}
 
-impl ReceiptPrinter for Sink {
+impl ReceiptPrinter for Printer {
     fn name(&self) -> &str {
         "192.168.1.50:9100"
     }
@@ -88,8 +91,9 @@ impl ReceiptPrinter for Sink {
     fn print(
         &self,
         _: u64,
-        _: devices::Document,
+        document: devices::Document,
     ) -> BoxFuture<'static, Result<Option<String>, PrintFailure>> {
+        *self.paper.lock() += &devices::render_text(&document);
         Box::pin(ready(Ok(None)))
     }
 
@@ -98,8 +102,11 @@ impl ReceiptPrinter for Sink {
     }
 }
 
+/// A mail server that accepts everything.
+struct Mailer;
+
 #[async_trait::async_trait]
-impl lane::Mailer for Sink {
+impl lane::Mailer for Mailer {
     async fn send(&self, _: catalog::MailServer, _: lane::Email) -> Result<(), lane::MailError> {
         Ok(())
     }
@@ -110,7 +117,7 @@ fn founding(store_name: &str, records: Vec<Record>) -> Founding {
         store_name: store_name.to_owned(),
         lane_name: |number| format!("Register {number}"),
         records,
-        mailer: Arc::new(Sink),
+        mailer: Arc::new(Mailer),
     }
 }
 
@@ -130,6 +137,7 @@ fn run_on<T: Send + 'static>(
 pub struct TestStore {
     store: Arc<Store>,
     pub terminal: Arc<Terminal>,
+    pub printer: Arc<Printer>,
     /// The thread ends when the last of these is dropped.
     jobs: mpsc::Sender<Job>,
 }
@@ -166,6 +174,7 @@ impl TestStore {
         let store = TestStore {
             store,
             terminal: Arc::default(),
+            printer: Arc::default(),
             jobs,
         };
         store.attach_terminal(Some(store.terminal.clone()));

@@ -7,6 +7,7 @@ mod harness;
 mod items;
 mod keys;
 mod lane;
+mod paper;
 mod payments;
 mod reachability;
 mod rows;

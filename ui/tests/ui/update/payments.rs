@@ -129,7 +129,7 @@ fn an_implausible_weight_or_price_must_be_confirmed() {
         .then("<Esc> 1.5 <Ctrl+Enter>", "> 1.500 kg Bananas")
         .then(
             "4131 <Enter> 300 <Ctrl+Enter> <Ctrl+Enter>",
-            "Quantity 300?",
+            "Is 300.000 kg correct?",
         )
         .then("<Ctrl+Y>", "> 300.000 kg Apples")
         .then("{10016} <Enter> 4046.00 <Ctrl+Enter>", "046.00 correct?")
