@@ -17,6 +17,8 @@ pub enum Lookup {
     GiftCard(RefusedScan),
     /// Text that was followed by Enter where a value is expected. It is sold if it is an item's code.
     Code(String),
+    /// Digits whose key did nothing. They are listed as not sold if they are an item's code.
+    Unused(String),
     /// A code that was scanned for a return.
     ReturnedItem(String),
 }

@@ -18,7 +18,7 @@ use crate::commands::{Action, ScreenState};
 use crate::entry::EntryText;
 use crate::message::Effect;
 use crate::panel::{ListKind, ListPanel, ListRow, Panel};
-use crate::pending::{Check, Lookup};
+use crate::pending::{Check, Lookup, may_be_code};
 use crate::staff::{PendingApproval, StaffState};
 use crate::texts::localize;
 
@@ -61,6 +61,8 @@ pub struct Notice {
 pub enum Job {
     Send(Command),
     Query(Query),
+    /// The digits of a job that was dropped. See [`Lookup::Unused`].
+    Unused(String),
     /// A key press and the text that was typed before it. It is queued because its meaning depends on the
     /// result of earlier input.
     Press {
@@ -148,6 +150,16 @@ pub struct QueuedJob {
     pub check: Option<Check>,
     /// For a typed name, the search result to use if the name is not also a code.
     pub fallback: Option<ListRow>,
+}
+
+impl QueuedJob {
+    /// Returns the digits that were typed for the job, if they may yet turn out to be an item's code.
+    pub(crate) fn possible_code(&self) -> Option<&str> {
+        match &self.job {
+            Job::Press { typed, .. } => may_be_code(typed).then_some(typed.trim()),
+            _ => self.check.as_ref()?.digits.as_deref(),
+        }
+    }
 }
 
 /// The command that the lane is currently processing.

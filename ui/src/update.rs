@@ -33,12 +33,13 @@ pub(crate) use sheets::open_sheet;
 pub(crate) mod takeover;
 
 use api::{LaneProblem, Query, RequestId};
-use model::{Command, ItemCommand, Refusal, TenderCommand};
+use model::{Command, ItemCommand, Refusal, SessionCommand, TenderCommand};
 
 use crate::commands::{Action, ScreenState, command_info};
 use crate::message::{Effect, Message, Sound};
 use crate::panel::{ListPanel, Panel};
 use crate::payment::PaymentPanel;
+use crate::pending::{Lookup, may_be_code};
 use crate::state::{
     InFlightCommand, Job, KeyboardLayer, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob,
     sells_item, without_approval,
@@ -207,7 +208,19 @@ fn run_queued_jobs(model: &mut Model) {
     }
 }
 
+fn is_lock(job: &Job) -> bool {
+    matches!(job, Job::Send(Command::Session(SessionCommand::Lock)))
+}
+
 fn can_run_next_job(model: &mut Model) -> bool {
+    // The lock does not wait for an answer, because the cashier may have walked away.
+    let lock = model.jobs().position(is_lock);
+    if model.prompt.is_some()
+        && let Some(lock) = lock.and_then(|place| model.outbox.remove(place))
+    {
+        model.outbox.push_front(lock);
+    }
+
     let Some(next) = model.jobs().next() else {
         return false;
     };
@@ -215,8 +228,8 @@ fn can_run_next_job(model: &mut Model) -> bool {
     let is_retry_due = (model.lane_down.iter()).all(|down| model.clock_ms >= down.retry_at_ms);
     let is_lane_ready =
         model.view.is_some() && !model.disconnected && model.in_flight.is_none() && is_retry_due;
-    let is_asking =
-        sign_in::waits_for_unlock(model) || (model.prompt.is_some() && !model.is_locked());
+    let is_asking = sign_in::waits_for_unlock(model)
+        || (model.prompt.is_some() && !model.is_locked() && !is_lock(next));
     is_lane_ready && !is_asking && !must_wait(model, next) && values::passes_check(model)
 }
 
@@ -243,6 +256,7 @@ fn run_next_job(model: &mut Model) {
         })) if model.input_target() == InputTarget::ReturnedItem => returns::scan(model, code),
         Job::Send(command) => submit(model, command, input_seq, fallback),
         Job::Query(query) => drop(model.send_query(query)),
+        Job::Unused(code) => lookups::start(model, Lookup::Unused(code)),
         Job::Restore { line } => actions::restore_line(model, line),
         Job::Cash { .. } if pay::has_unapplied_input(model) => {}
         Job::Cash { amount } => pay::request(model, None, amount, ""),
@@ -297,7 +311,7 @@ fn discard_line_actions(model: &mut Model) {
         Job::Press {
             action: Action::Commit,
             typed,
-        } => !crate::pending::may_be_code(typed),
+        } => !may_be_code(typed),
         Job::Press { action, .. } => matches!(
             action,
             Action::Quantity | Action::VoidLine | Action::Price | Action::Submit
@@ -340,6 +354,9 @@ fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
 
         Action::Submit => enter::submit(model),
         _ => actions::perform_action(model, action),
+    }
+    if model.entry.text() == typed && may_be_code(typed) && !lookups::is_pending(model, typed) {
+        lookups::start(model, Lookup::Unused(typed.trim().to_owned()));
     }
     if model.entry.text() == typed || !typed_since.is_empty() {
         model.entry = typed_since;
@@ -422,12 +439,13 @@ fn handle_action(model: &mut Model, action: Action) {
         ScreenState::Starting => return,
         ScreenState::SignIn => Some("not-signed-in"),
         ScreenState::Locked => Some("not-locked"),
+        ScreenState::Prompt if action == Action::Lock => None,
         ScreenState::Prompt | ScreenState::Sheet => Some("not-answered"),
         _ => None,
     };
     if let Some(id) = reason_id {
         // Digits that stayed behind would become the start of the next input.
-        if !model.is_asking_for_pin() && crate::pending::may_be_code(model.entry.text()) {
+        if !model.is_asking_for_pin() && may_be_code(model.entry.text()) {
             handle_action(model, Action::Submit);
         }
         return model.notify(NoticeKind::Refused, model.localize(id), "");

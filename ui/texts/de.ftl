@@ -927,6 +927,7 @@ not-sold-variant = Nicht erfasst
 refused-scan-no-variant = { $item }: Größe oder Farbe wurde nicht gewählt.
 refused-scan-not-returned = Der Bon wurde geschlossen, bevor dieser Artikel zurückgenommen war.
 refused-scan-other-screen = Eine andere Ansicht war geöffnet. Erneut scannen.
+refused-scan-wrong-key = Der Code wurde vor einer anderen Taste eingegeben.
 refund-key-cash = Bar erstatten
 refund-key-card = Auf Karte
 card-maybe-charged = Diese Karte wurde vielleicht belastet

@@ -939,6 +939,7 @@ refused-scan-no-variant = { $item }: no size or color was chosen.
     .gb = { $item }: no size or colour was chosen.
 refused-scan-not-returned = The receipt was closed before this item was returned.
 refused-scan-other-screen = Another screen was open. Scan it again.
+refused-scan-wrong-key = Its code was typed before another key.
 refund-key-cash = Cash refund
 refund-key-card = Card refund
 card-maybe-charged = This card may have been charged

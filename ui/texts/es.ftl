@@ -930,6 +930,7 @@ not-sold-variant = No añadido
 refused-scan-no-variant = { $item }: no se eligió talla ni color.
 refused-scan-not-returned = El ticket se cerró antes de devolver este artículo.
 refused-scan-other-screen = Había otra pantalla abierta. Vuelva a escanearlo.
+refused-scan-wrong-key = Su código se escribió antes de otra tecla.
 refund-key-cash = Devolver efectivo
 refund-key-card = A la tarjeta
 card-maybe-charged = Puede que se haya cobrado a esta tarjeta

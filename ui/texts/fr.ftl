@@ -930,6 +930,7 @@ not-sold-variant = Non ajouté
 refused-scan-no-variant = { $item } : ni taille ni couleur n’a été choisie.
 refused-scan-not-returned = Le ticket a été fermé avant le retour de cet article.
 refused-scan-other-screen = Un autre écran était ouvert. Scannez-le à nouveau.
+refused-scan-wrong-key = Son code a été saisi avant une autre touche.
 refund-key-cash = Rendre en espèces
 refund-key-card = Sur la carte
 card-maybe-charged = Cette carte a peut-être été débitée

@@ -16,7 +16,7 @@ use crate::state::{InFlightCommand, Job, Model, NoticeKind, OUTBOX_JOBS_MAX};
 const PAYMENT_WAIT_MS_MAX: u64 = 2_000;
 
 pub(super) fn may_wait(job: &Job) -> bool {
-    matches!(job, Job::Send(command) if command.may_wait())
+    matches!(job, Job::Unused(_)) || matches!(job, Job::Send(command) if command.may_wait())
 }
 
 /// Returns whether new input would have to wait for a lane that is down.
@@ -113,9 +113,23 @@ pub(super) fn drop_overdue_payments(model: &mut Model, sent: &InFlightCommand) {
     }
 }
 
+/// Drops the jobs that `keep` rejects, and tells the cashier.
 pub(super) fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
-    let dropped: Vec<Job> = model.jobs().filter(|job| !keep(job)).cloned().collect();
-    model.outbox.retain(|queued| keep(&queued.job));
+    let mut dropped = Vec::new();
+    model.outbox.retain_mut(|queued| {
+        if keep(&queued.job) {
+            return true;
+        }
+        dropped.push(queued.job.clone());
+
+        let Some(code) = queued.possible_code() else {
+            return false;
+        };
+        queued.job = Job::Unused(code.to_owned());
+        queued.check = None;
+        true
+    });
+
     let has_card = dropped
         .iter()
         .any(|job| matches!(job, Job::Send(command) if report_unrecorded_card(model, command)));

@@ -4,7 +4,7 @@ use api::{LaneProblem, Query, QueryReply, RequestId};
 
 use super::{refused_scans, returns, values};
 use crate::pending::Lookup;
-use crate::state::{Model, OUTBOX_JOBS_MAX};
+use crate::state::{Job, Model, OUTBOX_JOBS_MAX};
 
 pub(super) fn start(model: &mut Model, lookup: Lookup) {
     if model.lookups.len() >= OUTBOX_JOBS_MAX {
@@ -15,7 +15,7 @@ pub(super) fn start(model: &mut Model, lookup: Lookup) {
         Lookup::GiftCard(scan) => Query::GiftCard {
             number: scan.code.clone(),
         },
-        Lookup::Code(code) => Query::Item { code: code.clone() },
+        Lookup::Code(code) | Lookup::Unused(code) => Query::Item { code: code.clone() },
         Lookup::ReturnedItem(code) => returns::matching_query(model, code),
     };
     let ticket = model.send_query(query);
@@ -57,6 +57,13 @@ pub(super) fn handle_reply(
         }
         // If the lane is down, the code waits for it like any other scan.
         (Lookup::Code(code), _) => values::sell_entered(model, code),
+        (Lookup::Unused(code), Ok(_)) => {
+            refused_scans::record_with_reason(model, code, "refused-scan-wrong-key")
+        }
+        (Lookup::Unused(code), Err(LaneProblem::Unavailable { .. })) if model.disconnected => {
+            model.queue(Job::Unused(code))
+        }
+        (Lookup::Unused(_), Err(_)) => {}
         (Lookup::ReturnedItem(code), Ok(QueryReply::MatchLines(lines))) => {
             returns::take_scanned(model, code, lines)
         }

@@ -117,7 +117,7 @@ impl Cashier {
         for article in &mut self.world.scanned {
             article.was_refused |= shows_refusal(model, article)
                 || !ITEMS.contains(&article.name)
-                || (is_questioned && article.code == PLU);
+                || ((is_questioned || model.is_asking_for_pin()) && article.code == PLU);
         }
     }
 

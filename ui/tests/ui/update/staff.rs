@@ -241,3 +241,16 @@ fn a_back_office_change_is_shown_to_a_cashier_but_approved_by_a_manager() {
     let checkout = checkout.after("[pin=7391] [pin-again=7391] [confirm]");
     assert!(notice(&checkout).starts_with("Approved."));
 }
+
+#[test]
+fn the_lock_waits_for_no_answer() {
+    for script in [
+        "4011 <Enter> !Lock",
+        "{10007} <Enter> {10001} <Enter> !Lock",
+        "@hold 4011 <Enter> !Lock @release",
+    ] {
+        let mut checkout = as_cashier(script);
+        assert!(checkout.model.is_locked(), "{script}");
+        checkout.then("1234 <Enter>", "Prompt");
+    }
+}

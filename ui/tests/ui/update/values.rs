@@ -346,3 +346,15 @@ fn a_bouncing_escape_key_drops_no_item() {
     checkout.dispatch(Message::Do(ui::commands::Action::Back));
     assert!(checkout.model.prompt.is_some());
 }
+
+#[test]
+fn a_code_whose_key_is_dropped_or_refused_is_listed() {
+    for script in [
+        "@hold {10002} <Enter> 4225 <F12> @later @release",
+        "@hold {10002} <Enter> 4225 <F11> @down @release",
+        "@hold 77000071 <Enter> 4225 <F12> @release",
+    ] {
+        as_cashier(SALE).then(script, "not sold: 4225");
+        as_cashier(SALE).check_texts(&script.replace("4225", "2000"), &["!not sold: 2000"]);
+    }
+}
