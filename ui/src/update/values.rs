@@ -14,7 +14,7 @@ use crate::pending::{Check, Lookup, may_be_code};
 use crate::state::{ItemPrompt, Job, MissingInput, Model, QueuedJob, scan_command};
 use crate::target::{InputTarget, ValueKind};
 
-/// An entered number of this many digits that is no item's code is dropped, because it may be a PIN.
+/// A longer number that is entered stays on screen only if it is a plausible amount, because it may be a PIN.
 const KEPT_DIGITS_MAX: usize = 5;
 
 /// Handles Enter where a value is expected.
@@ -37,7 +37,7 @@ pub(super) fn identify(model: &mut Model, kind: ValueKind) {
             enter::submit_item(model);
         }
         _ => {
-            if kind != ValueKind::GiftCard && may_be_code(&text) && text.len() > KEPT_DIGITS_MAX {
+            if kind != ValueKind::GiftCard && may_be_pin(model, &text) {
                 model.entry.clear();
             } else {
                 model.entry.mark_entered();
@@ -82,7 +82,7 @@ pub(super) fn keep_entered(model: &mut Model, text: &str) {
     }
 
     let is_usable = model.prompt.is_none() || model.prompt_commitment(text).is_some();
-    if text.len() > KEPT_DIGITS_MAX || (is_shown && !is_usable) {
+    if may_be_pin(model, text) || (is_shown && !is_usable) {
         if is_shown {
             model.entry.clear();
         }
@@ -96,7 +96,8 @@ fn may_be_pin(model: &Model, text: &str) -> bool {
     let amount = model
         .currency()
         .and_then(|currency| amounts::parse(text, currency, model.locale()));
-    text.len() > KEPT_DIGITS_MAX
+    is_all_digits(text)
+        && text.len() > KEPT_DIGITS_MAX
         && !amount.is_some_and(|amount| amounts::is_plausible(amount, None))
 }
 
