@@ -68,6 +68,12 @@ impl EntryText {
         let printable = text.chars().filter(|c| !c.is_control()).take(remaining);
         self.text.extend(printable.clone());
         self.keys.extend(printable);
+        debug_assert_eq!(
+            self.text.chars().count(),
+            self.keys.chars().count(),
+            "each character has a key"
+        );
+
         self.is_scan = false;
         self.is_entered = false;
         self.burst_keys = 0;

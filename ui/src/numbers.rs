@@ -76,7 +76,10 @@ pub fn cash_due_to_customer(receipt: &Receipt) -> Money {
     let cash_back = receipt.tenders.iter().filter_map(Tender::cash_back);
     let paid_out = cash_back.filter(|cash| !cash.is_negative());
     let due = paid_out.fold(receipt.change, |sum, cash| sum + cash);
-    refunds.fold(due, |sum, amount| sum - amount)
+    let due = refunds.fold(due, |sum, amount| sum - amount);
+
+    debug_assert!(!due.is_negative(), "a paid sale owes the store nothing");
+    due
 }
 
 /// Breaks an amount down into bills and coins, as pairs of count and denomination.
@@ -89,6 +92,13 @@ pub fn change_breakdown(amount: Money) -> Vec<(i64, Money)> {
             left %= value;
         }
     }
+
+    debug_assert!(
+        denominations(amount.currency())
+            .iter()
+            .all(|value| left < *value),
+        "no coin is left out"
+    );
     breakdown
 }
 

@@ -11,6 +11,7 @@ mod connection;
 pub(crate) mod day;
 mod enter;
 mod first_run;
+mod invariants;
 mod items;
 mod lane_updates;
 mod lists;
@@ -67,11 +68,7 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     run_queued_jobs(model);
     load_missing_data(model);
 
-    debug_assert!(model.insert_at.is_none(), "no job is running");
-    debug_assert!(
-        model.outbox.len() <= 2 * OUTBOX_JOBS_MAX,
-        "the outbox is bounded"
-    );
+    invariants::check(model);
     std::mem::take(&mut model.effects)
 }
 
@@ -238,12 +235,16 @@ fn run_next_job(model: &mut Model) {
         job,
         input_seq,
         shown,
+        check,
         fallback,
-        ..
     }) = model.outbox.pop_front()
     else {
         return;
     };
+    debug_assert!(
+        check.is_none_or(|check| check.has_passed()),
+        "a doubtful value is questioned first"
+    );
 
     model.insert_at = Some(0);
     model.payment.is_balance_unseen = shown != model.shown_sale();
@@ -381,6 +382,11 @@ fn submit(
     input_seq: u64,
     fallback: Option<crate::panel::ListRow>,
 ) {
+    debug_assert!(
+        !model.disconnected,
+        "nothing is sent to a lane that is down"
+    );
+
     let ticket = model.allocate_ticket();
     approvals::withdraw_before(model, &command);
     pay::before_submit(model, &command);

@@ -100,6 +100,8 @@ impl ScreenLayout {
 
 /// Returns the cells of a uniform grid, row by row.
 pub fn grid_cells(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item = Rect> {
+    debug_assert!(rect.is_finite(), "a grid has a size");
+
     let gap = SPACE_S;
     let width = (rect.width() - gap * (columns as f32 - 1.0)) / columns as f32;
     let height = (rect.height() - gap * (rows as f32 - 1.0)) / rows as f32;
