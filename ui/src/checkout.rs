@@ -95,16 +95,19 @@ impl Checkout {
     pub fn show(&mut self, ui: &mut Ui) {
         let ctx = ui.ctx().clone();
         self.poll(&ctx);
+
         for message in ctx.input(|input| keys::decode_events(&input.events)) {
             self.model.by_touch = false;
             self.handle_message(&ctx, message);
         }
+
         // This follows the keys, so that a slow frame cannot cut a scan in two.
         let scan_ends_at_ms = self.model.scan_ends_at_ms();
         if scan_ends_at_ms.is_some_and(|at_ms| at_ms <= self.model.clock_ms) {
             self.handle_message(&ctx, Message::ScanEnded);
         }
         self.poll_lane(&ctx);
+
         let mut touched = Vec::new();
         self.drawn_lines = Some(self.model.lines().len());
         self.truncated = view(&self.model, ui, &mut touched);
@@ -112,6 +115,7 @@ impl Checkout {
             // The frame that was just drawn is already out of date.
             ctx.request_repaint();
         }
+
         // A screen reader presses a button without touching any place.
         let place = ctx.input(|input| {
             input
@@ -128,6 +132,7 @@ impl Checkout {
             };
             self.handle_message(&ctx, message);
         }
+
         self.poll_lane(&ctx);
         self.schedule_repaint(&ctx);
     }
@@ -167,14 +172,17 @@ impl Checkout {
         if let Some(ms) = self.model.ms_to_next_minute() {
             later(ms);
         }
+
         if self.model.in_flight.is_some() && !self.model.is_lane_slow() {
             later(SLOW_COMMAND_MS);
         }
+
         let sheets = self.model.sheets.iter();
         let timers = sheets.filter_map(|open| open.timer_at_ms());
         for at_ms in timers.chain(self.model.scan_ends_at_ms()) {
             later(at_ms.saturating_sub(self.model.clock_ms));
         }
+
         let retries = self.model.lane_down.is_some() && !self.model.outbox.is_empty();
         if retries
             || self.model.tiles_version_to_load().is_some()

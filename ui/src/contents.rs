@@ -29,14 +29,17 @@ pub fn elements(tree: &TreeUpdate, pixels_per_point: f32) -> Vec<ScreenElement> 
     let nodes: HashMap<_, _> = nodes.collect();
     let mut stack = Vec::from_iter(tree.tree.as_ref().map(|tree| tree.root));
     let mut elements = Vec::new();
+
     while let Some(id) = stack.pop() {
         let Some(node) = nodes.get(&id).filter(|node| node.role() != Role::TextRun) else {
             continue;
         };
         stack.extend(node.children().iter().rev());
+
         let (Some(label), Some(bounds)) = (node.label().or(node.value()), node.bounds()) else {
             continue;
         };
+
         elements.push(ScreenElement {
             label: label.to_owned(),
             value: node
@@ -49,6 +52,7 @@ pub fn elements(tree: &TreeUpdate, pixels_per_point: f32) -> Vec<ScreenElement> 
             y: (bounds.y0 + bounds.y1) as f32 / 2.0 * pixels_per_point,
         });
     }
+
     elements
 }
 

@@ -28,6 +28,7 @@ fn decode_event(event: &Event) -> Vec<Message> {
             vec![Message::Typed(text.clone())]
         }
         Event::Paste(text) => split_pasted_text(text),
+
         // Only the numeric keypad has a physical + key. A scanner types that character with Shift.
         Event::Key {
             physical_key: Some(Key::Plus),
@@ -35,6 +36,7 @@ fn decode_event(event: &Event) -> Vec<Message> {
             repeat: false,
             ..
         } => vec![Message::Do(Action::Commit)],
+
         // Scanners type the GS1 group separator as Ctrl+].
         Event::Key {
             physical_key: Some(Key::CloseBracket),
@@ -42,6 +44,7 @@ fn decode_event(event: &Event) -> Vec<Message> {
             modifiers,
             ..
         } if modifiers.ctrl && !modifiers.alt => vec![Message::Typed("␝".to_owned())],
+
         Event::Key {
             key,
             physical_key,

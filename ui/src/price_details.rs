@@ -83,6 +83,7 @@ fn explain_benefit(
         .filter(|line| lines.contains(&line.number));
     let mut items = Vec::from_iter(discounted.map(|line| line.description.as_str()));
     items.dedup();
+
     let mut sentences = Vec::new();
     if !amount.is_zero() {
         let id = if items.is_empty() {
@@ -92,10 +93,12 @@ fn explain_benefit(
         };
         sentences.push(t!(model, id, amount = amount, items = items.join(", ")));
     }
+
     if points != 0 {
         let points = t!(model, "points", count = points);
         sentences.push(t!(model, "explain-earns", points = points));
     }
+
     if sentences.is_empty() {
         sentences.push(model.localize("explain-applied").to_owned());
     }

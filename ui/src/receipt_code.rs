@@ -23,6 +23,7 @@ pub fn receipt_code_text(model: &Model, receipt: &Receipt) -> String {
     let credit = credit
         .map(|credit| compact(&render_text(&credit)))
         .unwrap_or_default();
+
     let rows = receipt.rows().rows;
     let with_lines = |kept: usize| {
         let mut shortened = receipt.clone();
@@ -34,6 +35,7 @@ pub fn receipt_code_text(model: &Model, receipt: &Receipt) -> String {
         };
         note + &compact(&model.receipt_text(&shortened)) + &credit
     };
+
     let counts = Vec::from_iter(0..=rows.len().min(LINES_MAX));
     let fits = |kept: &usize| with_lines(*kept).len() <= TEXT_BYTES_MAX;
     if rows.len() <= LINES_MAX && fits(&rows.len()) {
@@ -42,6 +44,7 @@ pub fn receipt_code_text(model: &Model, receipt: &Receipt) -> String {
     if let Some(kept) = counts.partition_point(fits).checked_sub(1) {
         return with_lines(kept);
     }
+
     let store = model.view.as_ref().map_or("", |view| &view.store_name);
     let training = if receipt.detail.training {
         model.localize("in-training")

@@ -59,22 +59,27 @@ impl Screen {
     ) -> Result<Screen, WindowError> {
         let context = Context::default();
         theme::install(&context);
+
         // Item names can be in any script, so system fonts are listed and loaded on demand.
         let fonts = LazyLock::new(SystemFontProvider::new);
         let find_font = move |request: &FallbackRequest<'_>| fonts.font_for(request);
         context.add_font_provider(Arc::new(find_font));
+
         // A screen reader must be attached before the window is first shown.
         let window = egui_winit::create_window(&context, events, &viewport.with_visible(false));
         let window = Rc::new(window.map_err(WindowError::failed)?);
+
         let scale = Some(window.scale_factor() as f32);
         #[cfg_attr(not(feature = "accessibility"), expect(unused_mut))]
         let mut input =
             egui_winit::State::new(context.clone(), ViewportId::ROOT, events, scale, None, None);
         #[cfg(feature = "accessibility")]
         input.init_accesskit(events, &window, waker.clone());
+
         let display = softbuffer::Context::new(window.clone()).map_err(WindowError::failed)?;
         let surface = Surface::new(&display, window.clone()).map_err(WindowError::failed)?;
         window.set_visible(true);
+
         Ok(Screen {
             context,
             repaint_at: Some(Instant::now()),
@@ -143,17 +148,21 @@ impl Screen {
             info,
             ..
         } = self;
+
         egui_winit::update_viewport_info(info, context, window, false);
         let mut input = self.input.take_egui_input(window);
         input.viewports.insert(ViewportId::ROOT, info.clone());
+
         let size = window.inner_size();
         let mut output = context.run_ui(input, show);
         self.raster.update_textures(&mut output.textures_delta);
+
         if let (Some(file), Some(tree)) =
             (&mut self.contents, &output.platform_output.accesskit_update)
         {
             file.update(elements(tree, output.pixels_per_point));
         }
+
         self.input
             .handle_platform_output(window, output.platform_output);
         if let Some(root) = output.viewport_output.remove(&ViewportId::ROOT) {
@@ -166,7 +175,9 @@ impl Screen {
                 &mut Vec::new(),
             );
         }
+
         self.inject_events(deferred);
+
         let Some((width, height)) = NonZeroU32::new(size.width).zip(NonZeroU32::new(size.height))
         else {
             return Ok(());
@@ -174,6 +185,7 @@ impl Screen {
         self.surface
             .resize(width, height)
             .map_err(WindowError::failed)?;
+
         let size = [size.width as usize, size.height as usize];
         let scale = output.pixels_per_point;
         let damage = self.raster.paint(&self.context, size, scale, output.shapes);
@@ -185,6 +197,7 @@ impl Screen {
         if damage.is_empty() && !is_exposed {
             return Ok(());
         }
+
         let mut buffer = self.surface.buffer_mut()?;
         let pixels = self.raster.pixels();
         // A partial update works only if the buffer still holds the previous frame.
@@ -192,12 +205,14 @@ impl Screen {
             buffer.copy_from_slice(pixels);
             return buffer.present();
         }
+
         let mut rects = Vec::new();
         for PixelArea { columns, rows } in damage {
             for row in rows.clone() {
                 let span = row * width + columns.start..row * width + columns.end;
                 buffer[span.clone()].copy_from_slice(&pixels[span]);
             }
+
             let [width, height] = [columns, rows]
                 .map(|side| NonZeroU32::new(side.len() as u32).unwrap_or(NonZeroU32::MIN));
             let x = columns.start as u32;
@@ -209,6 +224,7 @@ impl Screen {
                 height,
             });
         }
+
         buffer.present_with_damage(&rects)
     }
 

@@ -128,12 +128,14 @@ fn handle_input(model: &mut Model, message: Message) {
 
 fn handle_message(model: &mut Model, message: Message) {
     let is_on_sheet = model.screen_state() == ScreenState::Sheet;
+
     match message {
         Message::PhysicalKey(key) => model.scanner.key = Some(key),
         Message::ScanEnded => {
             handle_message(model, Message::Do(Action::Submit));
             model.expect_scan_tail();
         }
+
         Message::Typed(text) if is_on_sheet => sheet_input::handle_text(model, &text),
         Message::Do(action) if is_on_sheet => sheet_input::handle_action(model, action),
         Message::Sheet(input) if is_on_sheet => sheet_input::handle_touch(model, input),
@@ -141,6 +143,7 @@ fn handle_message(model: &mut Model, message: Message) {
         Message::Do(Action::Left) => move_sideways(model, -1),
         Message::Do(Action::Right) => move_sideways(model, 1),
         Message::Sheet(_) | Message::Do(Action::PreviousControl) => {}
+
         Message::Typed(text) => handle_text(model, &text),
         Message::Do(action) => handle_action(model, action),
         Message::SelectLine(line) => actions::select_line(model, line),
@@ -181,6 +184,7 @@ fn handle_message(model: &mut Model, message: Message) {
             model.appearance.customer_display = false;
             model.inform("customer-display-failed");
         }
+
         Message::Lane(update) => handle_lane_update(model, update),
         Message::Clock(ms) => {
             model.clock_ms = ms;
@@ -248,6 +252,7 @@ fn run_next_job(model: &mut Model) {
 
     model.insert_at = Some(0);
     model.payment.is_balance_unseen = shown != model.shown_sale();
+
     match job {
         // A return has begun since this scan was queued.
         Job::Send(Command::Item(ItemCommand::Scan {
@@ -263,6 +268,7 @@ fn run_next_job(model: &mut Model) {
         Job::Cash { amount } => pay::request(model, None, amount, ""),
         Job::Press { action, typed } => run_queued_press(model, action, &typed),
     }
+
     model.insert_at = None;
     model.payment.is_balance_unseen = false;
 }
@@ -554,6 +560,7 @@ fn skip_item(model: &mut Model) {
 fn move_selection(model: &mut Model, by: isize) {
     let moved =
         |from: usize, by, count: usize| from.saturating_add_signed(by).min(count.saturating_sub(1));
+
     match model.panels.last_mut() {
         Some(Panel::List(list)) => {
             // Five rows fit above the on-screen keyboard, and turning the page must not skip any.
@@ -565,6 +572,7 @@ fn move_selection(model: &mut Model, by: isize) {
             list.selected = moved(list.selected, by, list.rows.len());
         }
         Some(Panel::Receipt(of)) => of.selected = moved(of.selected, by, of.rows.len()),
+
         Some(Panel::Variants(panel)) => {
             let columns = panel.grid.columns.len();
             let row = panel
@@ -574,6 +582,7 @@ fn move_selection(model: &mut Model, by: isize) {
                 (columns > 0).then(|| row * columns + panel.selected.unwrap_or(0) % columns);
         }
         Some(Panel::Menu(_) | Panel::Pin(_) | Panel::Payment(_)) => {}
+
         None => {
             let lines = model.row_numbers();
             let marked = model.current_line().map(|line| line.number);

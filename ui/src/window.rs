@@ -170,17 +170,20 @@ impl ApplicationHandler<Wake> for App<'_> {
         let Some(windows) = &mut self.windows else {
             return events.exit();
         };
+
         if windows
             .next_repaint()
             .is_some_and(|due| due <= Instant::now())
         {
             self.result = windows.run_frame(events);
         }
+
         events.set_control_flow(
             windows
                 .next_repaint()
                 .map_or(ControlFlow::Wait, ControlFlow::WaitUntil),
         );
+
         let is_closed = windows
             .cashier
             .context
@@ -227,6 +230,7 @@ impl CheckoutWindows {
         if let Some(path) = options.contents_file {
             cashier.describe_in(path);
         }
+
         let wake = waker.clone();
         cashier
             .context
@@ -238,6 +242,7 @@ impl CheckoutWindows {
                     let _ = wake.send_event(Wake::Repaint);
                 }
             });
+
         let lane = make_lane(cashier.context.clone());
         let saved_state = options
             .dir
@@ -247,6 +252,7 @@ impl CheckoutWindows {
         let mut checkout = Checkout::new(lane, Speaker::start());
         checkout.set_appearance(saved_state);
         checkout.set_demo_employees(options.demo_employees);
+
         Ok(CheckoutWindows {
             checkout,
             cashier,
@@ -287,12 +293,14 @@ impl CheckoutWindows {
             self.checkout.show(ui);
             fit_zoom_to_window(ui.ctx(), self.checkout.model().appearance);
         })?;
+
         if self.on_shown.is_some()
             && self.checkout.drawn_lines != self.reported_lines
             && self.cashier.is_shown()
         {
             self.report_shown();
         }
+
         // A failure of the customer display must not stop the cashier's window.
         if let Err(error) = self.run_customer_frame(events) {
             tracing::warn!(%error, "the customer display is unavailable");
@@ -300,12 +308,14 @@ impl CheckoutWindows {
                 .handle_message(&self.cashier.context, Message::CustomerDisplayFailed);
             self.cashier.repaint_at = Some(Instant::now());
         }
+
         let saved_state = self.checkout.model().appearance;
         if std::mem::replace(&mut self.saved_state, saved_state) != saved_state
             && let Some(dir) = &self.dir
         {
             write_appearance(saved_state, dir);
         }
+
         Ok(())
     }
 
@@ -345,6 +355,7 @@ impl CheckoutWindows {
                     .with_decorations(false)
             }
         };
+
         let screen = open.map_or_else(|| Screen::open(events, &self.waker, viewport), Ok)?;
         let mut typed = Vec::new();
         self.customer.insert(screen).run_frame(|ui| {
@@ -355,11 +366,13 @@ impl CheckoutWindows {
                 ui.ctx().set_zoom_factor(ui.ctx().zoom_factor() * surplus);
             }
         })?;
+
         if self.customer_screen == Some(CustomerScreen::Inset) && typed.iter().any(ends_tap) {
             self.checkout
                 .handle_message(&self.cashier.context, Message::CustomerDisplayClosed);
             self.cashier.repaint_at = Some(Instant::now());
         }
+
         // Forward keyboard input to the cashier's window. The window manager may have focused the customer
         // display, which would then receive the scanner's input.
         typed.retain(|event| !keys::decode_events(std::slice::from_ref(event)).is_empty());

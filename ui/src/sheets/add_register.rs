@@ -53,6 +53,7 @@ fn instructions(model: &Model, code: &str, valid_minutes: u32) -> Vec<PageBlock>
     let steps = (1..)
         .zip(steps)
         .map(|(number, step)| PageBlock::text(format!("{number}. {step}")));
+
     let validity = t!(model, "invite-validity", count = valid_minutes);
     let code = [
         PageBlock::Code(code.to_owned()),

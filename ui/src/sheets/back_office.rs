@@ -59,12 +59,14 @@ fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
     } else {
         phone.push(model.note("office-off", Tone::Info));
     }
+
     let code = SheetField::digits(CODE, model.localize("office-code"))
         .hint(model.localize("office-code-hint"))
         .required()
         .without_scans()
         .submits(LOOK_UP);
     let code = vec![model.heading("office-enter"), code.into()];
+
     let switch = if !is_manager(model) {
         model.button(AS_MANAGER, "office-as-manager")
     } else if status.has_phone_access {
@@ -75,6 +77,7 @@ fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
     let open = model
         .button(OPEN_HERE, "office-open-here")
         .icon(Icon::Monitor);
+
     model
         .page("action-back-office")
         .subtitle(model.localize("office-subtitle"))
@@ -114,6 +117,7 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
         let page = model.page(title).back(CANCEL);
         page.button(model.button(DECLINE, "office-decline"))
     };
+
     match request {
         BrowserRequest::Pairing { device, address } => {
             let registers = model.view.iter().map(|view| &view.register);
@@ -124,6 +128,7 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
                 "office-pair-text",
                 name = person.map_or("", |one| &one.name)
             );
+
             let mut page = page("office-pair-title");
             if !is_manager(model) {
                 page = page.button(model.button(AS_MANAGER, "office-as-manager"));
@@ -132,6 +137,7 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
                 .block(PageBlock::hero(Icon::Smartphone, Tone::Info, device, text))
                 .button(model.primary_button(CONFIRM, "office-pair"))
         }
+
         BrowserRequest::Change {
             author,
             summary,
@@ -140,6 +146,7 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
             let page = page("office-change-title")
                 .subtitle(t!(model, "office-change-author", name = author))
                 .block(PageBlock::note(summary, Tone::Warning));
+
             if !is_manager(model) {
                 return page.button(model.primary_button(AS_MANAGER, "office-as-manager"));
             }
@@ -179,6 +186,7 @@ impl BackOfficeSheet {
                         ..
                     })
                 );
+
                 let new_pin = if needs_pin { checked_new_pin(cx) } else { None };
                 if new_pin.is_some() == needs_pin {
                     send(cx, BackOfficeRequest::Confirm { code, new_pin });

@@ -79,6 +79,7 @@ fn destination_table(model: &Model, status: &BackupStatus) -> PageTable {
             format!("{REMOVE}{}", row.destination.name(HEAD_OFFICE)),
             "backup-remove",
         );
+
         TableRow::new(TableCell::with_detail(
             row.destination.name(model.localize("head-office")),
             &row.lane_name,
@@ -90,6 +91,7 @@ fn destination_table(model: &Model, status: &BackupStatus) -> PageTable {
             TableCell::from("")
         })
     });
+
     PageTable::new(model)
         .left("backup-destination", 3.0)
         .left("backup-last-column", 2.0)
@@ -105,11 +107,13 @@ fn choices(model: &Model, status: &BackupStatus) -> Vec<SheetButton> {
             .iter()
             .any(|it| it.this_lane && it.destination == destination(name))
     };
+
     let drive = |path: &str| {
         model
             .button(format!("{ADD}{path}"), "backup-drive")
             .icon(Icon::Usb)
     };
+
     let mut choices = Vec::from_iter(
         status
             .drives
@@ -124,6 +128,7 @@ fn choices(model: &Model, status: &BackupStatus) -> Vec<SheetButton> {
                 .enabled(false),
         );
     }
+
     choices.push(model.button(ASK_FOLDER, "backup-folder").icon(Icon::Folder));
     if model
         .view
@@ -137,6 +142,7 @@ fn choices(model: &Model, status: &BackupStatus) -> Vec<SheetButton> {
                 .icon(Icon::Building2),
         );
     }
+
     choices
 }
 
@@ -150,6 +156,7 @@ fn overview(model: &Model, status: &BackupStatus) -> Page {
     });
     let can_start =
         status.percent_done.is_none() && status.destinations.iter().any(|it| it.this_lane);
+
     model
         .page("action-backup")
         .subtitle(model.localize("backup-subtitle"))

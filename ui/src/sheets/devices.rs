@@ -93,6 +93,7 @@ impl DevicesSheet {
         let Some(setup) = &self.setup else {
             return page;
         };
+
         let table = PageTable::new(model)
             .left("", 2.6)
             .left("", 3.6)
@@ -100,6 +101,7 @@ impl DevicesSheet {
             .left("", 2.4);
         let rows = ROWS.iter().map(|row| self.table_row(model, setup, row));
         let page = page.block(table.rows(rows));
+
         if setup.printer.is_none() {
             return page;
         }
@@ -136,6 +138,7 @@ impl DevicesSheet {
         let text = |id, tone| (model.localize(id).to_owned(), tone);
         let fault = model.view.as_deref().and_then(printer_warning);
         let lacks_password = !setup.mail.user.is_empty() && !setup.has_mail_password;
+
         match (self.tests.get(&row.kind), fault, row.kind) {
             (Some(TestState::Running), ..) => text("devices-testing", Tone::Info),
             (Some(TestState::Failed(message)), ..) => (sentence(message), Tone::Error),
@@ -178,6 +181,7 @@ impl DevicesSheet {
             cx.set(editors::ADDRESS, address);
             return cx.focus(editors::SAVE);
         }
+
         match (id, self.editor) {
             ("done", _) => cx.close(),
             ("drawer", _) => cx.perform(crate::commands::Action::NoSale),

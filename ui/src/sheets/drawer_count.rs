@@ -76,6 +76,7 @@ fn entries(model: &Model) -> Vec<CountEntry> {
         locale.decimal_separator(),
         "0".repeat(digits as usize)
     );
+
     let pieces = denominations(currency).into_iter().map(|minor| {
         let value = Money::from_minor(minor, currency);
         let label = locale.format_money(value);
@@ -92,6 +93,7 @@ fn entries(model: &Model) -> Vec<CountEntry> {
             kind: None,
         }
     });
+
     let total = |kind: Option<&str>, label: &str, currency| CountEntry {
         id: kind.unwrap_or("other-cash").to_owned(),
         label: label.to_owned(),
@@ -100,12 +102,14 @@ fn entries(model: &Model) -> Vec<CountEntry> {
         denomination: None,
         kind: kind.map(str::to_owned),
     };
+
     let mut entries = Vec::from_iter(pieces);
     entries.push(total(
         None,
         model.localize("drawer-count-other-cash"),
         currency,
     ));
+
     let Some(view) = &model.view else {
         return entries;
     };
@@ -117,10 +121,12 @@ fn entries(model: &Model) -> Vec<CountEntry> {
             entries.push(total(Some(kind.id()), model.localize(label), currency));
         }
     }
+
     for foreign in &view.foreign_cash {
         let label = t!(model, "drawer-count-foreign", currency = foreign.code());
         entries.push(total(Some(foreign.code()), &label, *foreign));
     }
+
     entries
 }
 
@@ -161,14 +167,17 @@ impl DrawerCounter {
             "drawer-count-total",
             amount = cash_total(model, values)
         ));
+
         if self.is_reviewing {
             return review_page(page, model, values);
         }
+
         let (pieces, totals) = entries(model)
             .into_iter()
             .partition(|entry| entry.denomination.is_some());
         let grid =
             |entries: Vec<_>| PageBlock::Fields(entries.iter().map(CountEntry::field).collect());
+
         let open = model.button(OPEN, "drawer-count-open");
         page.subtitle(model.localize("drawer-count-instructions"))
             .blocks([grid(pieces), grid(totals)])
@@ -198,6 +207,7 @@ impl DrawerCounter {
                 }
             }
             SheetEvent::Pressed(EDIT) => self.is_reviewing = false,
+
             SheetEvent::Pressed(COMMIT)
                 if cx
                     .values()
@@ -216,6 +226,7 @@ impl DrawerCounter {
                 let float = float.unwrap_or_else(|| "0".to_owned());
                 cx.submit(FLOAT, Command::Drawer(DrawerCommand::OpenDrawer { float }));
             }
+
             SheetEvent::Pressed(COMMIT) | SheetEvent::Done(FLOAT, _) => {
                 let counted = entries(cx.model).into_iter().filter_map(|entry| {
                     let (value, pieces) = entry.counted(cx.values())?;
@@ -232,6 +243,7 @@ impl DrawerCounter {
                     Command::Drawer(DrawerCommand::CountDrawer { counted, stays }),
                 );
             }
+
             SheetEvent::Done(COMMIT, events) => {
                 self.is_reviewing = false;
                 cx.clear_banner();
@@ -239,6 +251,7 @@ impl DrawerCounter {
             }
             _ => {}
         }
+
         None
     }
 }
@@ -255,11 +268,13 @@ fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
         .left("drawer-count-counted", 3.0)
         .right("report-count", 1.5)
         .right("report-amount", 2.0);
+
     let float =
         SheetField::amount(FLOAT, text("start-of-day-title")).hint(text("drawer-count-float-hint"));
     let is_first_drawer = is_unconfirmed(model) && model.cash_that_stayed().is_none();
     let stays =
         SheetField::amount(STAYS, text("drawer-count-stays")).hint(text("drawer-count-stays-hint"));
+
     page.subtitle(text("drawer-count-final"))
         .blocks(is_first_drawer.then_some(float))
         .block(stays)
@@ -296,6 +311,7 @@ impl Sheet for DrawerCountSheet {
         let page = model
             .page("action-count-drawer")
             .steps(steps.map(|id| model.localize(id)), step);
+
         match &self.result {
             None => self.counter.fill(page, model, values),
             Some(counts) => page

@@ -38,11 +38,13 @@ impl Sheet for EmployeesSheet {
                 .cell(one.id.number().to_owned())
                 .cell(status)
         });
+
         let table = PageTable::new(model)
             .left("employee-name", 3.0)
             .left("employee-role", 2.0)
             .left("prompt-employee", 2.0)
             .left("employee-status", 1.5);
+
         model
             .page("action-employees")
             .subtitle(model.localize("employee-list-hint"))
@@ -123,6 +125,7 @@ impl EmployeeSheet {
         if pin.is_none() && !keeps_pin {
             return;
         }
+
         let values = cx.values();
         let edit = EmployeeEdit {
             id: self.before.as_ref().map(|before| before.id.clone()),
@@ -131,6 +134,7 @@ impl EmployeeSheet {
             is_active: values.is_on("active"),
             pin,
         };
+
         let request = AdminRequest::new(AdminCommand::SaveEmployee(edit));
         cx.request(
             "save",
@@ -150,12 +154,14 @@ impl Sheet for EmployeeSheet {
             "supervisor" => "employee-supervisor-hint",
             _ => "employee-cashier-hint",
         };
+
         let title = self
             .before
             .as_ref()
             .map_or(text("employee-add"), |one| &one.name);
         let active = SheetField::toggle("active", text("employee-active"))
             .hint(text("employee-active-hint"));
+
         Page::new(title)
             .block(
                 model
@@ -183,6 +189,7 @@ impl Sheet for EmployeeSheet {
             SheetEvent::Pressed("save") => self.save(cx),
             SheetEvent::Reply(_, QueryReply::Admin(AdminReply::Saved(saved))) => {
                 let Some(saved) = saved.employee else { return };
+
                 let id = if self.before.is_some() {
                     "employee-saved"
                 } else {

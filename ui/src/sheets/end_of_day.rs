@@ -82,12 +82,14 @@ fn unfinished_row(model: &Model, sale: &SuspendedSaleSummary) -> TableRow {
             model.localize(id).to_owned()
         }
     };
+
     let name = sale.customer_name.as_ref().or(sale.first_item.as_ref());
     let money = |amount: Option<_>| {
         amount
             .map(|amount| locale.format_money(amount))
             .unwrap_or_default()
     };
+
     TableRow::new(TableCell::with_detail(
         state,
         locale.format_date_time(sale.opened_at),
@@ -108,6 +110,7 @@ fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
             ))
             .button(model.primary_button(DONE, "end-of-day-back-to-sale"));
     }
+
     let page = page.button(model.primary_button(CONTINUE, "end-of-day-continue"));
     if status.unfinished.is_empty() {
         let next = status
@@ -121,6 +124,7 @@ fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
             next,
         ));
     }
+
     let table = PageTable::new(model)
         .left("report-status", 3.0)
         .left("end-of-day-sale", 4.0)
@@ -192,6 +196,7 @@ fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreS
     let tables = ReportTables::new(model);
     let totals = &sales.totals;
     let done = model.button(DONE, "end-of-day-done");
+
     let page = if sales.is_closed {
         page.block(model.note("end-of-day-store-closed", Tone::Good))
             .button(print_button(model))
@@ -237,6 +242,7 @@ impl EndOfDaySheet {
         } else {
             self.step.min(ClosingStep::Count)
         };
+
         if self.step == ClosingStep::Store {
             cx.query(
                 SALES,
@@ -248,6 +254,7 @@ impl EndOfDaySheet {
         if matches!(self.step, ClosingStep::Result | ClosingStep::Store) {
             cx.set_timer(REFRESH_MS);
         }
+
         self.status = Some(status);
     }
 
@@ -255,6 +262,7 @@ impl EndOfDaySheet {
         let Some(status) = &self.status else {
             return cx.query(STATUS, Query::EndOfDay);
         };
+
         match (id, self.step) {
             (DONE, ClosingStep::Store) => {
                 let is_last = self.sales.as_deref().is_some_and(is_last);
@@ -321,6 +329,7 @@ impl Sheet for EndOfDaySheet {
             self.step = ClosingStep::Result;
             return cx.request(STATUS, Query::EndOfDay);
         }
+
         match event {
             SheetEvent::Opened | SheetEvent::Timer => cx.query(STATUS, Query::EndOfDay),
             SheetEvent::Pressed(id) => self.press(id, cx),
@@ -372,6 +381,7 @@ impl Sheet for ClosedSheet {
             .view
             .as_ref()
             .map_or(0, |view| view.status.unreplicated_sales);
+
         let choices = vec![
             model.button(SIGN_IN, "sign-in").icon(Icon::LogIn),
             model
@@ -379,6 +389,7 @@ impl Sheet for ClosedSheet {
                 .icon(Icon::Power)
                 .danger(),
         ];
+
         model
             .page("action-close-day")
             .without_back()

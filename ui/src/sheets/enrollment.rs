@@ -35,6 +35,7 @@ impl Sheet for EnrollmentSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let page = model.page("head-office");
         let connection = connection_blocks(model);
+
         if let Some(EnrollReply::Question(differences)) = &self.reply {
             let differences = differences
                 .iter()
@@ -46,6 +47,7 @@ impl Sheet for EnrollmentSheet {
                 .blocks(differences)
                 .button(model.primary_button(JOIN, "enrollment-join"));
         }
+
         if self.reply.is_some() {
             return page
                 .block(model.hero(
@@ -57,6 +59,7 @@ impl Sheet for EnrollmentSheet {
                 .blocks(connection)
                 .button(model.primary_button(DONE, "invite-done"));
         }
+
         let instructions = if connection.is_empty() {
             "enrollment-intro"
         } else {

@@ -194,6 +194,7 @@ impl Sheet for FormSheet {
                 for (id, value) in self.initial.drain(..) {
                     cx.set(id, value);
                 }
+
                 // This brings up the on-screen keyboard for a text field.
                 if let Some(first) = self.page.fields().next()
                     && self.page.is_beside_sale
@@ -201,12 +202,14 @@ impl Sheet for FormSheet {
                     cx.focus(&first.id);
                 }
             }
+
             SheetEvent::Pressed(SUBMIT) => match (self.build)(cx.model, &cx.state.values) {
                 Submission::Command(command) => cx.submit(SUBMIT, command),
                 Submission::Query(query) => cx.request(SUBMIT, query),
                 Submission::Unchanged => cx.close(),
                 Submission::Invalid(field, message) => cx.reject(field, message),
             },
+
             SheetEvent::Failed(..) => {
                 for pin in self
                     .page
@@ -217,6 +220,7 @@ impl Sheet for FormSheet {
                     cx.focus(&pin.id);
                 }
             }
+
             SheetEvent::Reply(
                 _,
                 QueryReply::Join(Err(fault))
@@ -225,6 +229,7 @@ impl Sheet for FormSheet {
             ) => {
                 super::store_fields::show_fault(cx, fault);
             }
+
             SheetEvent::Done(..) | SheetEvent::Reply(..) => {
                 if let Some(message) = self.done_message.take() {
                     cx.announce(message);

@@ -102,6 +102,7 @@ impl ItemEditor {
             cx.set(PRICE, cx.model.locale().format_decimal(item.exact_price()));
             cx.focus(PRICE);
         }
+
         let unit = UNITS.iter().find(|(unit, ..)| *unit == item.sold_by);
         cx.set(UNIT, unit.map_or("", |(_, value, _)| value));
         set_department(&item.department.0, cx);
@@ -116,6 +117,7 @@ impl ItemEditor {
             MIN_STOCK,
             cx.model.locale().format_decimal(min_stock(&item)),
         );
+
         self.item = Some(item);
         self.is_loading = false;
     }
@@ -128,6 +130,7 @@ impl ItemEditor {
         {
             return cx.reject(AGE, "item-age-invalid");
         }
+
         // A fraction of a cent needs the locale's own decimal separator, because the other one marks thousands.
         let locale = cx.model.locale();
         let text = cx.text(PRICE);
@@ -138,6 +141,7 @@ impl ItemEditor {
         };
         let exact = typed.and_then(|text| UnitPrice::parse(&text, cx.model.store_currency()).ok());
         let fractional = exact.filter(|price| price.is_fractional());
+
         if let Some(price) = fractional.or_else(|| entered_price(cx).map(UnitPrice::from)) {
             let fields = self.changed_fields(price, cx.values());
             self.send(fields, is_confirmed, cx);
@@ -169,12 +173,14 @@ impl ItemEditor {
             .find(|(_, value, _)| *value == values.text(UNIT));
         let unit = unit.map(|(unit, ..)| *unit);
         let years: u8 = values.text(AGE).parse().unwrap_or(0);
+
         // For an empty text, the lane chooses the default department and names it in the store's language.
         let department = match values.text(DEPARTMENT) {
             NO_DEPARTMENT => "",
             NEW_DEPARTMENT => values.text(NEW_DEPARTMENT),
             id => id,
         };
+
         let Some(item) = &self.item else {
             return ItemFields {
                 add_codes: Vec::from_iter(values.optional(BARCODE)),
@@ -187,11 +193,13 @@ impl ItemEditor {
                 ..ItemFields::default()
             };
         };
+
         let has_same_department = department == item.department.0
             || (department.is_empty() && item.department.0 == catalog::DepartmentId::OTHER);
         let minimum = values
             .number(MIN_STOCK)
             .unwrap_or_else(|| values.string(MIN_STOCK));
+
         ItemFields {
             description: (name != item.description).then(|| name.to_owned()),
             price: (price != item.exact_price()).then(|| price.to_string()),
@@ -215,6 +223,7 @@ impl ItemEditor {
             "item-was-saved"
         };
         let price = locale.format_price(saved.exact_price());
+
         let cart = cx.model.cart();
         let has_new_price = self
             .item
@@ -227,17 +236,20 @@ impl ItemEditor {
         } else {
             ""
         };
+
         let was_refused = cx
             .model
             .refused_scans()
             .iter()
             .any(|scan| scan.code == self.code);
+
         cx.notify(
             NoticeKind::Info,
             t!(cx.model, message, item = saved.description, price = price),
             hint,
         );
         cx.close();
+
         if reprices {
             cx.send(Command::Pricing(PricingCommand::Reprice));
         }
@@ -334,12 +346,14 @@ impl Sheet for ItemEditor {
         if !self.questions.is_empty() {
             return questions_page(model, &self.questions);
         }
+
         let text = |id| model.localize(id);
         let is_new = self.item.is_none() && !self.is_loading;
         let name = model
             .text_field(NAME, "prompt-item-name")
             .required()
             .without_scans();
+
         let mut departments = department_options(model);
         departments.insert(1, (NEW_DEPARTMENT, text("item-new-department")));
         let department = SheetField::list(DEPARTMENT, text("item-department"), departments);
@@ -349,6 +363,7 @@ impl Sheet for ItemEditor {
                 .required()
                 .without_scans()
         });
+
         let age = SheetField::count(AGE, text("item-age")).placeholder(text("item-no-age"));
         let mut details = vec![self.unit_field(model), age];
         details.extend((!is_new).then(|| SheetField::number(MIN_STOCK, text("stock-minimum"))));
@@ -357,6 +372,7 @@ impl Sheet for ItemEditor {
         } else {
             SheetField::digits(BARCODE, text("item-add-barcode"))
         };
+
         let is_archived = self.item.as_ref().is_some_and(|item| item.archived);
         let title = if is_new {
             "action-add-item"
@@ -375,6 +391,7 @@ impl Sheet for ItemEditor {
                 Vec::from_iter(self.codes_table(model).map(PageBlock::from)),
             ]));
         page.takes_scans = is_new;
+
         if self.item.is_some() {
             let (label, icon) = if is_archived {
                 ("item-restore", Icon::ArchiveRestore)
@@ -383,6 +400,7 @@ impl Sheet for ItemEditor {
             };
             page = page.button(model.button(ARCHIVE, label).icon(icon));
         }
+
         page.button(
             model
                 .primary_button(SAVE, "item-save")
@@ -410,12 +428,14 @@ impl Sheet for ItemEditor {
                 self.start_new_item(cx);
             }
             SheetEvent::Failed(LOAD, _) => cx.close(),
+
             SheetEvent::Scanned(code) => cx.set(BARCODE, code),
             SheetEvent::Changed(DEPARTMENT) if cx.text(DEPARTMENT) == NEW_DEPARTMENT => {
                 cx.focus(NEW_DEPARTMENT);
             }
             SheetEvent::Changed(DEPARTMENT) if self.item.is_none() => fill_department_defaults(cx),
             SheetEvent::Pressed(button) => self.press(button, cx),
+
             SheetEvent::Reply(_, QueryReply::Admin(AdminReply::Question(questions))) => {
                 self.questions = questions;
                 cx.set_unsaved(true);

@@ -71,6 +71,7 @@ impl ItemFinder {
                     model.locale(),
                 ))
         });
+
         let empty = if self.is_waiting {
             "looking"
         } else {
@@ -87,6 +88,7 @@ impl ItemFinder {
     /// Handles the events that concern the search. Returns the code of an item that was scanned or chosen.
     pub fn handle(&mut self, event: &SheetEvent<'_>, cx: &mut SheetContext<'_>) -> Option<String> {
         let text = cx.text(SEARCH).to_owned();
+
         let code = match event {
             SheetEvent::Changed(SEARCH) => {
                 self.search(text, cx);
@@ -119,6 +121,7 @@ impl ItemFinder {
             }
             _ => None,
         }?;
+
         self.found.clear();
         self.is_waiting = false;
         self.picks_first = false;

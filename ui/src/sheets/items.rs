@@ -40,6 +40,7 @@ impl ItemsSheet {
                 "items-help",
             )];
         }
+
         let rows = self.unknown.iter().map(|sold| {
             let mut departments = model.tiles.departments.iter();
             let department = departments.find(|one| one.id == sold.department);
@@ -50,12 +51,14 @@ impl ItemsSheet {
                 .cell(sold.sales.to_string())
                 .cell(locale.format_money(sold.price))
         });
+
         let table = PageTable::new(model)
             .left("item-barcode", 3.0)
             .left("item-department", 3.0)
             .left("items-last-sold", 3.0)
             .right("items-times-sold", 1.5)
             .right("item-price", 1.5);
+
         vec![
             model.heading("items-unknown"),
             model.note("items-unknown-help", Tone::Muted),
@@ -101,6 +104,7 @@ impl Sheet for ItemsSheet {
         if let Some(code) = self.finder.handle(&event, cx) {
             return self.edit(&code, cx);
         }
+
         match event {
             SheetEvent::Opened => cx.query(UNKNOWN, Query::UnknownCodes),
             SheetEvent::Resumed => {

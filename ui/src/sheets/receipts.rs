@@ -71,14 +71,17 @@ impl ReceiptsSheet {
         let had_rows = !rows.is_empty();
         rows.extend(found.receipts);
         rows.drain(..rows.len().saturating_sub(ROWS_MAX));
+
         match rows.first() {
             Some(first) if !had_rows => preview(&first.receipt, cx),
             Some(_) => {}
             None => self.selected = None,
         }
+
         self.list.next.clone_from(&found.next);
         self.list.is_partial = found.is_partial;
         self.search.after = found.next;
+
         if self.search.after.is_some() && rows.len() < MATCHES_WANTED && self.steps < STEPS_MAX {
             self.request_step(cx);
         } else {
@@ -98,6 +101,7 @@ impl ReceiptsSheet {
         } else {
             TableCell::toned(listed.items.join(", "), Tone::Muted)
         };
+
         let selected = self.selected.as_ref();
         TableRow::pickable(&listed.receipt)
             .cell(TableCell::with_detail(&listed.receipt, when))
@@ -131,6 +135,7 @@ impl ReceiptsSheet {
         let Some(found) = &self.selected else {
             return;
         };
+
         let receipt = found.name.clone();
         match button {
             "void" => cx.open(void_form(cx.model, &found.receipt, receipt)),
@@ -216,6 +221,7 @@ impl Sheet for ReceiptsSheet {
             (0, None, "") => "notice-no-receipt",
             (0, None, _) => "sheet-no-matches",
         };
+
         let table = PageTable::new(model)
             .left("", 3.2)
             .left("", 4.4)
@@ -227,6 +233,7 @@ impl Sheet for ReceiptsSheet {
                     .map(|listed| self.row(model, listed)),
             )
             .when_empty(empty_text);
+
         let older = model.button("older", "receipts-older").icon(Icon::History);
         let mut page = model
             .page("action-receipts")
@@ -240,6 +247,7 @@ impl Sheet for ReceiptsSheet {
                 Some(found) => PageBlock::Tape(model.receipt_text(&found.receipt)),
                 None => model.hero(Icon::Receipt, Tone::Muted, "", "receipts-preview"),
             });
+
         page.footer = self.footer(model);
         page
     }

@@ -48,6 +48,7 @@ impl Sheet for ForgotPinSheet {
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         let employee = EmployeeId::from(cx.text("manager"));
+
         match event {
             SheetEvent::Opened => {
                 if let [(only, _)] = &managers(cx.model)[..] {

@@ -43,12 +43,14 @@ impl RegistersSheet {
             }
             RegisterCondition::Down => ("lane-away", Tone::Error),
         };
+
         let sale = self.sales().find(|(_, at)| at.lane == lane.number);
         let summary = sale.map_or(TableCell::from(""), |(sale, at)| {
             let items = t!(model, "registers-open-sale", count = at.items);
             let total = sale.due.map(|due| model.format_total(due));
             TableCell::with_detail(items, total.unwrap_or_default())
         });
+
         let button = match sale {
             Some((_, at)) if !lane.reachable => {
                 let button = model.button(take_over_id(at), "takeover-accept");
@@ -56,6 +58,7 @@ impl RegistersSheet {
             }
             _ => "".into(),
         };
+
         TableRow::new(lane.number.to_string())
             .cell(&lane.name)
             .cell(TableCell::toned(model.localize(state), tone))
@@ -101,6 +104,7 @@ pub(super) fn rejoin_form(model: &Model) -> FormSheet {
             },
         })
     };
+
     FormSheet::new(model, "join-title", "join-submit", build)
         .block(PageBlock::text(super::store_fields::where_to_get_a_code(
             model,
@@ -114,6 +118,7 @@ impl Sheet for RegistersSheet {
         let Some(view) = &model.view else {
             return page;
         };
+
         let table = PageTable::new(model)
             .left("", 1.3)
             .left("", 2.2)
@@ -138,6 +143,7 @@ impl Sheet for RegistersSheet {
         if view.status.has_left || (is_manager && !model.has_sale()) {
             page = page.button(model.button("rejoin", "join-submit"));
         }
+
         page.scans()
             .subtitle(&view.store_name)
             .block(table.rows(rows))

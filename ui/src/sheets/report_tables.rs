@@ -113,6 +113,7 @@ impl ReportTables<'_> {
             _ => ("drawer-count-over", Tone::Warning),
         };
         let verdict = t!(self.model, verdict, amount = amount);
+
         let others = counts
             .iter()
             .filter(|(kind, sum)| **kind != local && sum.counts > 0);
@@ -124,6 +125,7 @@ impl ReportTables<'_> {
                 .cell(locale.format_money(money(sum.counted)))
                 .cell(TableCell::toned(difference, tone))
         }));
+
         let labels = [
             "drawer-count-expected",
             "drawer-count-counted",
@@ -132,6 +134,7 @@ impl ReportTables<'_> {
         let [expected, counted, over_short] = labels.map(|id| self.model.localize(id));
         let (difference, difference_tone) =
             self.over_short(Money::from_minor(cash.over_short(), self.currency));
+
         let deposit = Figure::new(
             self.printed(printout::BANK_DEPOSIT),
             self.money(cash.deposit),
@@ -156,6 +159,7 @@ impl ReportTables<'_> {
             ]),
             PageBlock::Figures(Vec::from_iter(stays.into_iter().chain([deposit]))),
         ];
+
         if !rows.is_empty() {
             let table = labels
                 .into_iter()
@@ -197,6 +201,7 @@ impl ReportTables<'_> {
                 .cell(self.number(lane.sales.count))
                 .cell(self.money(lane.sales.amount))
         });
+
         let mut table = PageTable::new(self.model)
             .left("report-register", 3.0)
             .left("report-status", 3.0)

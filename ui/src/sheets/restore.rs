@@ -43,6 +43,7 @@ impl RestoreSheet {
         let sources = sources.map(|(id, label)| (id, model.localize(label)));
         let source = values.text(SOURCE);
         let lacks_drive = source == DRIVE && self.drives.is_empty();
+
         let mut page = page.block(SheetField::choice(
             SOURCE,
             model.localize("restore-source"),
@@ -63,6 +64,7 @@ impl RestoreSheet {
         } else if source == FOLDER {
             page = page.block(text(FOLDER, "restore-path"));
         }
+
         page = page.block(text(KEY, "backup-key").hint(model.localize("restore-key-hint")));
         if self.has_hq || source == HEAD_OFFICE {
             page = page.block(
@@ -72,6 +74,7 @@ impl RestoreSheet {
         if self.has_hq && source != HEAD_OFFICE {
             page = page.button(model.button(WITHOUT_HQ, "restore-without-hq"));
         }
+
         page.side(model.note("restore-caution", Tone::Warning))
             .button(
                 model
@@ -86,6 +89,7 @@ impl RestoreSheet {
             HEAD_OFFICE => BackupDestination::HeadOffice,
             field => BackupDestination::Folder(values.string(field)),
         };
+
         let uses_code = !without_hq && (self.has_hq || source == BackupDestination::HeadOffice);
         let request = RestoreRequest {
             source,
@@ -98,6 +102,7 @@ impl RestoreSheet {
             without_hq,
             language: cx.model.language(),
         };
+
         self.percent_done = Some(0);
         cx.clear_banner();
         cx.request(
@@ -128,6 +133,7 @@ impl RestoreSheet {
 fn summary_page(page: Page, summary: &RestoreSummary, model: &Model) -> Page {
     let time = |at| model.locale().format_date_time(at);
     let fact = |label, value| Figure::new(model.localize(label), value);
+
     let mut facts = vec![
         fact("restore-backup-from", time(summary.backup_at)),
         fact("restore-number", summary.number.to_string()),
@@ -137,12 +143,14 @@ fn summary_page(page: Page, summary: &RestoreSummary, model: &Model) -> Page {
             .receipts_from_hq
             .map(|count| fact("restore-from-hq", count.to_string())),
     );
+
     let lanes = summary.lanes.iter().map(|lane| {
         Figure::new(
             &lane.name,
             time(lane.known_until.unwrap_or(summary.backup_at)),
         )
     });
+
     let warnings = [
         (summary.damaged_backups > 0, "restore-skipped"),
         (summary.missing_segments > 0, "restore-gaps"),
@@ -150,6 +158,7 @@ fn summary_page(page: Page, summary: &RestoreSummary, model: &Model) -> Page {
         (true, "restore-approvals"),
     ];
     let warnings = warnings.into_iter().filter(|(applies, _)| *applies);
+
     page.block(PageBlock::hero(
         Icon::CircleCheck,
         Tone::Good,
@@ -202,6 +211,7 @@ impl Sheet for RestoreSheet {
                     drives,
                     percent_done,
                 } = progress;
+
                 if !drives.iter().any(|drive| drive == cx.text(DRIVE)) {
                     cx.set(DRIVE, drives.first().cloned().unwrap_or_default());
                 }

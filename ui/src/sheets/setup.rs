@@ -172,6 +172,7 @@ impl SetupSheet {
                     );
                 }
             }
+
             Step::Devices => self.step = Step::RecoveryKey,
             Step::RecoveryKey => {
                 cx.close();
@@ -179,6 +180,7 @@ impl SetupSheet {
                     cx.open(super::back_office::BackOfficeSheet::for_import());
                 }
             }
+
             Step::Join => {
                 let values = cx.values();
                 let query = Query::Join {

@@ -226,11 +226,13 @@ impl StockSheet {
             found.lot = lookup.lot;
             found.stock_milli = None;
         }
+
         let item = &found.item;
         let description = item.description.clone();
         if item.selling.fee {
             return refuse(&Refusal::FeeStock { description }, cx);
         }
+
         let one = (item.sold_by == Unit::Each).then_some(1000);
         let added = lookup.milli.or(found.quantity.map(Quantity::milli)).or(one);
         let is_same = |row: &StockRow| {
@@ -253,6 +255,7 @@ impl StockSheet {
                 }
             }
         };
+
         if let Some(added) = added {
             let milli = row.milli(cx.values()).unwrap_or(0).saturating_add(added);
             cx.set(
@@ -260,10 +263,12 @@ impl StockSheet {
                 cx.model.locale().format_decimal(format_milli(milli)),
             );
         }
+
         // The next scan may already be arriving, and must not be split between two fields.
         if cx.state.typed.is_none() {
             cx.focus(&row.quantity_id());
         }
+
         cx.play(Sound::Sold);
         cx.set_unsaved(true);
         self.rows.insert(0, row);
@@ -284,9 +289,11 @@ impl StockSheet {
         let next = self.rows.iter().rfind(|row| row.problem.is_none());
         self.sending = next.map(|row| row.serial);
         cx.set_unsaved(!self.rows.is_empty());
+
         let Some(row) = next else {
             return self.report(cx);
         };
+
         let values = cx.values();
         let EnteredStockLine {
             code,
@@ -305,6 +312,7 @@ impl StockSheet {
             lot,
             cost,
         };
+
         cx.submit(COMMIT, Command::Stock(command));
     }
 
@@ -335,6 +343,7 @@ impl StockSheet {
             cx.announce(recorded);
             return cx.close();
         }
+
         let hint = if self.recorded > 0 {
             recorded
         } else {
@@ -376,6 +385,7 @@ impl StockSheet {
                 .cell(row.format_stock(model, row.found.stock_milli.unwrap_or(0)));
             let quantity = SheetField::number(row.quantity_id(), label("stock-quantity-of"));
             cells = cells.cell(quantity.suffix(item.sold_by.symbol()).required());
+
             if self.transfer.is_none() {
                 cells = cells.cell(SheetField::amount(row.cost_id(), label("stock-cost-of")));
             }
@@ -388,6 +398,7 @@ impl StockSheet {
             } else if has_lots {
                 cells = cells.cell("");
             }
+
             let remove = SheetButton::new(
                 format!("{REMOVE_PREFIX}{}", row.serial),
                 label("item-remove"),
@@ -405,6 +416,7 @@ impl StockSheet {
         if has_lots {
             table = table.left("stock-lot", 2.0);
         }
+
         table.right("", 1.0).rows(rows).when_empty("stock-empty")
     }
 
@@ -423,6 +435,7 @@ impl StockSheet {
                 .cell(TableCell::toned(format!("+{change}"), tone))
                 .cell(row.format_stock(model, before.saturating_add(entered)))
         });
+
         PageTable::new(model)
             .left("stock-item", 5.0)
             .right("stock-on-hand", 2.0)
@@ -478,6 +491,7 @@ impl Sheet for StockSheet {
             };
             return self.look_up(lookup, cx);
         }
+
         match event {
             SheetEvent::Reply(LOOK_UP, QueryReply::Item(found)) => {
                 self.finish_lookup(Some(*found), cx)
@@ -528,6 +542,7 @@ impl Sheet for StockSheet {
                         row.questioned = Some(row.entered(cx.model, cx.values()));
                     }
                 }
+
                 self.send_next(cx);
             }
             _ => {}

@@ -46,6 +46,7 @@ impl Sheet for WifiSheet {
                 .cell(&network.name)
                 .cell(TableCell::toned(state, Tone::Good))
         };
+
         let table = self.networks.as_ref().map(|networks| {
             PageTable::new(model)
                 .left("", 3.0)
@@ -53,6 +54,7 @@ impl Sheet for WifiSheet {
                 .rows(networks.iter().map(row))
                 .when_empty("wifi-none")
         });
+
         model
             .page("action-wifi")
             .blocks(table)

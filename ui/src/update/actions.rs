@@ -343,6 +343,7 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
     else {
         return;
     };
+
     let quantity = match line.quantity.pieces() {
         // If the quantity is embedded in the code, it cannot be set separately. That may be the case for a
         // code longer than a GTIN, which can contain a count. It is also the case for a weighed item's
@@ -351,6 +352,7 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
         None => (!is_barcode(&line.code) && line.detail.tare_grams == 0)
             .then(|| line.quantity.to_string()),
     };
+
     let mut discounts = model.cart().into_iter().flat_map(|it| &it.terms.discounts);
     if quantity.is_none()
         || discounts.any(|discount| discount.line == Some(number))
@@ -364,6 +366,7 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
             "",
         );
     }
+
     let code = line.code.clone();
     model.send(ItemCommand::Scan {
         code,
@@ -408,6 +411,7 @@ fn suspend_or_resume(model: &mut Model) {
         };
         return model.send(CartCommand::Resume { ticket });
     }
+
     model.close_panels();
     if model.has_sale() {
         model.send(CartCommand::Suspend);

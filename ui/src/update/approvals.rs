@@ -32,6 +32,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
         refusal,
         Refusal::WrongPin | Refusal::NotReady | Refusal::TooManyWrongPins { .. }
     );
+
     match command {
         // Another register answered first, and the view reports that answer.
         Command::Session(SessionCommand::Approved { .. })
@@ -41,6 +42,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
                 withdraw(model);
                 return false;
             }
+
             model.open_panel(OWN_PANEL);
             model.refuse(refusal);
         }
@@ -53,6 +55,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
         _ => {
             model.play_sound(Sound::Prompt);
             model.notice = None;
+
             if command
                 .reason()
                 .is_some_and(|reason| !reason.trim().is_empty())
@@ -63,6 +66,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
             }
         }
     }
+
     true
 }
 
@@ -219,6 +223,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
     let Some(closed) = &view.closed_approval else {
         return;
     };
+
     let (sound, kind, id, by) = match &closed.outcome {
         ApprovalOutcome::Approved { by } => {
             (Sound::Prompt, NoticeKind::Info, "approval-approved", by)
@@ -228,6 +233,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         }
         ApprovalOutcome::Withdrawn => return,
     };
+
     model.play_sound(sound);
     announce(model, kind, id, &closed.request, by);
 }
@@ -238,6 +244,7 @@ pub(super) fn sync_pending(model: &mut Model) {
     let Some(pending) = pending.filter(|pending| pending.ticket.is_none()) else {
         return;
     };
+
     let closed = model
         .view
         .as_ref()
@@ -245,6 +252,7 @@ pub(super) fn sync_pending(model: &mut Model) {
     let id = pending.request.as_ref().map(|request| &request.id);
     let closed = closed.filter(|closed| Some(&closed.request.id) == id);
     let is_wanted = pending.allows_scanning() || model.panels.contains(&OWN_PANEL);
+
     match closed.map(|closed| closed.outcome.clone()) {
         Some(ApprovalOutcome::Approved { .. }) => {
             if let Some(pending) = finish(model) {
@@ -275,6 +283,7 @@ pub(super) fn handle_reply(
         handle_answer_reply(model, reply);
         return true;
     }
+
     let pending = model.pending_approval.as_mut();
     match (
         pending.filter(|pending| pending.ticket == Some(ticket)),
@@ -292,6 +301,7 @@ pub(super) fn handle_reply(
         (Some(_), Err(problem)) => handle_failed_request(model, ticket, problem),
         _ => return false,
     }
+
     true
 }
 
@@ -301,6 +311,7 @@ fn handle_failed_request(model: &mut Model, ticket: RequestId, problem: &LanePro
     let Some(PendingApproval { command, .. }) = finish(model) else {
         return;
     };
+
     match problem {
         LaneProblem::Refused {
             refusal,

@@ -100,6 +100,7 @@ pub(super) fn submit(model: &mut Model) {
         .parse::<usize>()
         .ok()
         .filter(|number| (1..=99).contains(number));
+
     match model.input_target() {
         InputTarget::Nothing | InputTarget::Employee | InputTarget::Sheet => {}
         InputTarget::Item => submit_to_sale(model),
@@ -424,10 +425,12 @@ pub(super) fn submit_to_item_search(model: &mut Model) {
     else {
         return;
     };
+
     // A number that is entered before its results arrive was typed from memory, so it is a code.
     let is_code = is_scanned
         || model::is_receipt_or_ticket(&code)
         || (is_all_digits(&code) && list.ticket.is_some());
+
     let selected = list.selected;
     if !is_code && list.ticket.is_some() {
         list.picks_first = true;
@@ -455,6 +458,7 @@ fn submit_to_search(model: &mut Model, text: &str) {
     let is_code = is_label(text) || (model.has_scan_in_entry() && !may_be_phone);
     let is_current = list.ticket.is_none() && list.search_text == text;
     let has_match = is_current && matches!(chosen, Some(RowAction::Send(_)));
+
     match list.kind {
         // The lane tells a customer's card from the next item.
         ListKind::Customers if is_code && !has_match => close_panels_and_scan(model),
@@ -473,6 +477,7 @@ fn submit_to_search(model: &mut Model, text: &str) {
 /// Handles an option that was chosen by touch or by its number.
 pub(super) fn pick_option(model: &mut Model, place: usize) {
     let typed = parse_item_entry(&model.entry.take());
+
     if let Some(prompt) = &model.prompt
         && let MissingInput::Age { years, .. } = prompt.missing
     {
@@ -481,6 +486,7 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
             _ => skip_item(model),
         };
     }
+
     if let Some(ItemPrompt {
         missing: MissingInput::Confirmation(check),
         ..
@@ -492,6 +498,7 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
         }
         return;
     }
+
     if let Some(prompt) = model
         .prompt
         .take_if(|it| it.missing == MissingInput::ItemOrCustomer)
@@ -504,6 +511,7 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
         };
         return model.queue_at_front(command, prompt.input_seq);
     }
+
     match model.panels.last() {
         Some(&Panel::Menu(menu)) => {
             if let Some(row) = menu.entries().nth(place) {
@@ -525,6 +533,7 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
                 ListKind::Items { quantity, .. } => quantity.clone(),
                 _ => None,
             };
+
             let Some(row) = list.rows.get(place).cloned() else {
                 return;
             };

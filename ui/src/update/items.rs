@@ -65,6 +65,7 @@ fn edit_item(model: &mut Model) {
     let refused = refused.map(|scan| scan.code.clone());
     let refused = refused.filter(|code| !code.is_empty());
     let typed = take_argument(model).or(refused);
+
     let line = model
         .current_line()
         .filter(|line| line.detail.account.is_none());
@@ -81,5 +82,6 @@ fn edit_item(model: &mut Model) {
         (None, Some(line)) => ItemEditor::for_code(line.item.exact_code()),
         (None, None) => return open_sheet(model, ItemsSheet::default()),
     };
+
     open_sheet(model, editor);
 }

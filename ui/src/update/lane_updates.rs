@@ -113,6 +113,7 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     model.view_at_ms = model.clock_ms;
     model.demo_step = None;
     model.lane_down = None;
+
     if was_signed_in && !model.is_signed_in() {
         reset_session(model);
     }
@@ -120,11 +121,13 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     if !was_stopped && model.is_stopped() {
         model.play_sound(Sound::Stop);
     }
+
     if model.cart().is_none() {
         model.paying = false;
         model.selected = None;
         model.last_changed_line = None;
     }
+
     let customer = model.customer_id();
     if customer != customer_before {
         model.customer = None;
@@ -136,6 +139,7 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
             model.send_query(Query::Customer { customer });
         }
     }
+
     approvals::handle_view(model, before.as_deref());
     pay::handle_view(model);
 }
@@ -171,6 +175,7 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
     let Some(sent) = model.in_flight.take_if(|sent| sent.ticket == ticket) else {
         return;
     };
+
     connection::drop_overdue_payments(model, &sent);
     match result {
         Ok(output) => {
@@ -183,6 +188,7 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
             let failure = model
                 .notice
                 .take_if(|notice| notice.kind == NoticeKind::Failed);
+
             for event in &output.events {
                 handle_event(model, event);
             }
@@ -240,6 +246,7 @@ fn handle_event(model: &mut Model, event: &Event) {
         Event::Cart(CartEvent::LineVoided { line, .. }) => {
             model.last_changed_line.take_if(|fresh| *fresh == *line);
         }
+
         Event::Sale(SaleEvent::CartVoided { .. } | SaleEvent::Suspended { .. }) => {
             model.paying = false;
             model.pending_approval = None;
@@ -250,6 +257,7 @@ fn handle_event(model: &mut Model, event: &Event) {
         }
         Event::Cart(CartEvent::Tendered { .. }) => model.tender_page = 0,
         Event::Sale(SaleEvent::Completed { receipt, .. }) => complete_sale(model, receipt.clone()),
+
         Event::Training(TrainingEvent::Training { event }) => handle_event(model, event),
         Event::Training(
             TrainingEvent::TrainingStarted { .. } | TrainingEvent::TrainingEnded { .. },
@@ -258,6 +266,7 @@ fn handle_event(model: &mut Model, event: &Event) {
             model.paying = false;
             model.receipt = None;
         }
+
         Event::Session(SessionEvent::Approved { name, .. }) => {
             approvals::handle_local_approval(model, name)
         }
@@ -274,6 +283,7 @@ fn handle_event(model: &mut Model, event: &Event) {
                 model.send_query(Query::Customer { customer });
             }
         }
+
         // All other events are reflected in the view.
         _ => {}
     }
@@ -296,6 +306,7 @@ fn announce_event(model: &mut Model, event: &Event) {
                 "notice-removed-hint",
             );
         }
+
         Event::Sale(SaleEvent::CartVoided { reason, .. }) if reason != model::EMPTY_SALE_REASON => {
             model.show_info(&t!(model, "notice-voided", reason = reason), "")
         }
@@ -320,6 +331,7 @@ fn announce_event(model: &mut Model, event: &Event) {
                 .map(|saving| t!(model, "saved", amount = saving));
             model.notify(NoticeKind::Info, &message, &saving.unwrap_or_default());
         }
+
         Event::Drawer(DrawerEvent::CashMoved { amount, .. }) => {
             model.show_info(&t!(model, "notice-cash-moved", amount = amount), "");
         }
@@ -370,6 +382,7 @@ pub(super) fn handle_refusal(
     if let Some(prompt) = prompt_for(model, &sent.command, &refusal, input_seq) {
         return open_prompt(model, prompt);
     }
+
     match (sent.command, refusal) {
         (Command::Item(ItemCommand::Scan { .. }), Refusal::ReceiptScanned { receipt }) => {
             // The scan may have been queued behind the one that opened a form.
@@ -570,6 +583,7 @@ fn prompt_for(
         ),
         _ => return None,
     };
+
     let is_plain = matches!(
         missing,
         MissingInput::Age { .. } | MissingInput::Weight { .. }
@@ -590,6 +604,7 @@ fn prompt_for(
         }),
         command => command.clone(),
     };
+
     Some(ItemPrompt {
         missing,
         description: description.clone(),

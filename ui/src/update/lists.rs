@@ -13,6 +13,7 @@ pub(super) fn refresh_search(model: &mut Model) {
     if let Some(Panel::List(list)) = model.panels.last_mut() {
         list.picks_first = false;
     }
+
     match model.panels.last() {
         Some(Panel::List(list)) if list.kind.is_search() => {
             if list.is_for_typed_name() && !is_name {
@@ -36,6 +37,7 @@ pub(super) fn refresh_search(model: &mut Model) {
         }
         _ => return,
     }
+
     send_search_query(model);
 }
 

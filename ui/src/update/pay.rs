@@ -158,12 +158,14 @@ pub(super) fn proceed(
     {
         return show_warning(model, warning, attempt);
     }
+
     model.close_panels();
     // The card is already charged, so record it before the scans that were waiting for the answer.
     if attempt.is_standalone() {
         model.input_seq += 1;
         return model.queue_at_front(attempt.into_command(), model.input_seq);
     }
+
     if attempt.is_card() {
         model.paying |= model.lane_refusal(Action::Card).is_none();
         model.payment.is_card_canceled = false;
@@ -235,6 +237,7 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
     else {
         return;
     };
+
     let was_canceled = std::mem::take(&mut model.payment.is_card_canceled);
     match &request.outcome(response) {
         CardResponse::Declined { .. } if was_canceled => model.inform("card-canceled"),
@@ -358,6 +361,7 @@ pub(super) fn before_submit(model: &mut Model, command: &Command) {
 pub(super) fn announce_removed_tenders(model: &mut Model) {
     let mut sums = std::collections::BTreeMap::new();
     let removed = std::mem::take(&mut model.payment.removed_tenders);
+
     for tender in &removed {
         if !tender.is_in_drawer() && tender.kind().properties().location != TenderLocation::External
         {
@@ -367,6 +371,7 @@ pub(super) fn announce_removed_tenders(model: &mut Model) {
         let key = (tender.kind(), amount.currency());
         *sums.entry(key).or_insert(Money::zero(amount.currency())) += amount;
     }
+
     let parts = Vec::from_iter(sums.into_iter().map(|((kind, _), sum)| {
         let name = kind.localize(model.locale());
         format!("{} ({name})", model.format_total(sum.abs()))

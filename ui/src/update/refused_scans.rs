@@ -63,6 +63,7 @@ pub(super) fn handle(model: &mut Model, code: &str, refusal: &Refusal, message: 
         is_unknown,
         lacks_variant: false,
     };
+
     let takes_gift_cards = model
         .view
         .as_ref()
@@ -104,11 +105,13 @@ pub(super) fn finish_lookup(
                 "",
             );
         }
+
         Ok(QueryReply::GiftCard(_)) => {
             browse::abandon_variant(model);
             tender_form::open(model, PaymentMethod::GiftCard { number: scan.code }, None);
             model.play_sound(Sound::Prompt);
         }
+
         Err(LaneProblem::Refused {
             refusal: Refusal::CannotCheck { .. },
             message,

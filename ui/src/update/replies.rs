@@ -108,6 +108,7 @@ fn fill_list<T>(
         action: RowAction::Do(Action::NewCustomer),
         ..ListRow::default()
     };
+
     let mut lists = model.panels.iter_mut().filter_map(|panel| match panel {
         Panel::List(list) => Some(list),
         _ => None,
@@ -115,11 +116,13 @@ fn fill_list<T>(
     let Some(list) = lists.find(|list| list.ticket == Some(ticket)) else {
         return;
     };
+
     if list.kind == ListKind::Customers {
         rows.push(new_customer);
     }
     list.ticket = None;
     list.selected = 0;
+
     let choices = rows.iter().filter_map(|row| match &row.action {
         RowAction::Send(command) => Some(command.as_ref()),
         _ => None,
@@ -129,6 +132,7 @@ fn fill_list<T>(
         && matches!(Vec::from_iter(choices)[..], [only] if !matches!(only, Command::Cart(CartCommand::TakeOver { .. })));
     list.auto_pick_single = false;
     list.rows = rows;
+
     if auto_pick {
         enter::pick_option(model, 0);
     } else {
@@ -177,6 +181,7 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
         .chain(details)
         .filter(|text| !text.is_empty())
         .join(" · ");
+
     ListRow {
         title: found.field(CustomerField::Name).to_owned(),
         detail,
@@ -198,6 +203,7 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
             })
         }),
     };
+
     let time = model.locale().format_time(found.opened_at);
     let shows_ticket = !found.ticket.is_empty();
     let is_named = found.open_at.is_none() && found.customer_name.is_some();
@@ -210,6 +216,7 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
         first_item,
     ];
     let parts = parts.into_iter().flatten().collect_vec();
+
     let total = found.due.map(|due| format_amount(due, model.locale()));
     let total = total.unwrap_or_default();
     if let Some(at) = found.open_at {
@@ -221,6 +228,7 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
             action: RowAction::Send(take_over_command(&at).into()),
         };
     }
+
     ListRow {
         title: found
             .customer_name
@@ -258,6 +266,7 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
         Some(line) => (line.code.clone(), line.exact_price()),
         None => (check.item.to_string(), check.unit_price.into()),
     };
+
     let mut rows = vec![ListRow {
         title: check.description.clone(),
         detail: api::format_unit_price(price, check.quantity.unit(), locale),
@@ -286,10 +295,12 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
             ..plain_row(&store.name, count(store.milli))
         });
     }
+
     if let Some(years) = check.age_min {
         let text = t!(model, "from-age", years = years);
         rows.push(plain_row(text, String::new()));
     }
+
     model.panels.clear();
     model.open_panel(Panel::List(ListPanel {
         rows,

@@ -55,6 +55,7 @@ pub(super) fn handle_touch(model: &mut Model, input: SheetInput) {
     let Some(page) = model.sheet_page() else {
         return;
     };
+
     match input {
         SheetInput::Touch(id) => {
             if let Some(control) = page.find(&id) {
@@ -64,6 +65,7 @@ pub(super) fn handle_touch(model: &mut Model, input: SheetInput) {
         SheetInput::Choose { field, value } => {
             focus(model, &field);
             change_value(model, &field, value);
+
             let field = page.find(&field).and_then(PageControl::field);
             if let Some(field) = field.filter(|it| {
                 it.submits.is_some() || (page.is_beside_sale && page.commit_button().is_none())
@@ -84,10 +86,12 @@ fn activate(model: &mut Model, page: &Page, control: PageControl<'_>) {
     let Some(open) = model.sheet() else {
         return;
     };
+
     let id = control.id();
     let is_busy = open.is_busy();
     let value = open.values().raw(id).to_owned();
     let is_confirming = open.state.is_confirming_discard;
+
     match control {
         PageControl::Button(_) if is_confirming => answer_discard(model, id),
         PageControl::Button(_) | PageControl::Row(_) if is_busy => {}
@@ -220,10 +224,12 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
     let Some(page) = model.sheet_page() else {
         return;
     };
+
     model.keyboard = KeyboardLayer::Lowercase;
     let text: String = text.chars().filter(|c| !c.is_control()).collect();
     let control = focused(model, &page);
     let is_typing = model.sheet().is_some_and(|open| open.state.typed.is_some());
+
     if model.scanner.is_license && model.is_in_scan_tail() && !model.by_touch {
         return record_typing(model, None, &text);
     }
@@ -235,6 +241,7 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
             _ => activate(model, &page, PageControl::Field(field)),
         };
     }
+
     if let Some(list) = field.filter(|field| matches!(field.kind, SheetFieldKind::List(_)))
         && text.starts_with(char::is_alphabetic)
         && !model
@@ -246,6 +253,7 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
         activate(model, &page, PageControl::Field(list));
         return handle_text(model, &text);
     }
+
     let search = || page.fields().find(|f| f.kind == SheetFieldKind::Search);
     let target = field.filter(|field| field.kind.is_typed()).or_else(search);
     if let Some(target) =
@@ -253,6 +261,7 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
     {
         focus(model, &target.id);
     }
+
     record_typing(model, target, &text);
     if let Some(target) = target {
         edit_text(model, &target.id, |chars, caret| {
@@ -269,12 +278,14 @@ fn record_typing(model: &mut Model, target: Option<&SheetField>, text: &str) {
     let now_ms = model.clock_ms;
     let by_touch = model.by_touch;
     let key = model.scanner.key.take();
+
     edit_state(model, |state| {
         // Outside of a text field, the last digit of a slowly typed code must not choose an option.
         let is_stale = |run: &mut TypedRun| {
             target.is_some() && now_ms.saturating_sub(run.last_at_ms) > SCAN_PAUSE_MS
         };
         state.typed.take_if(is_stale);
+
         let undo = target.map(|field| (field.id.clone(), state.values.raw(&field.id).to_owned()));
         let run = state.typed.get_or_insert(TypedRun {
             text: EntryText::default(),
@@ -283,6 +294,7 @@ fn record_typing(model: &mut Model, target: Option<&SheetField>, text: &str) {
             replaced_value: state.caret.is_none(),
             was_unsaved: state.is_unsaved,
         });
+
         run.last_at_ms = now_ms;
         run.text.push_keystroke(text, key, now_ms);
         // The on-screen keys are not a scanner.
@@ -313,15 +325,18 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
     let Some(page) = model.sheet_page() else {
         return;
     };
+
     let typed = model
         .sheets
         .last_mut()
         .and_then(|open| open.state.typed.take());
+
     let field = focused(model, &page).and_then(PageControl::field);
     let text_field = field.filter(|field| field.kind.is_typed());
     let choice = field.filter(|field| matches!(field.kind, SheetFieldKind::Choice(_)));
     let is_only_choice = page.controls().len() == 1 && choice.is_some();
     let is_scanned = |run: &TypedRun| model.classify(&run.text).is_scanned();
+
     match action {
         Action::Submit if typed.is_none() && !model.by_touch && model.is_in_scan_tail() => {}
         Action::Submit => handle_enter(model, &page, typed),
@@ -338,6 +353,7 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
         Action::Up => move_focus(model, &page, -1, false),
         Action::PageDown => scroll(model, PAGE_STEPS),
         Action::PageUp => scroll(model, -PAGE_STEPS),
+
         Action::Left | Action::Right | Action::First | Action::Last
             if let Some(field) = text_field =>
         {
@@ -358,6 +374,7 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
                 None => move_focus(model, &page, by, false),
             }
         }
+
         Action::Erase if let Some(field) = text_field => {
             edit_text(model, &field.id, |chars, caret| {
                 chars.drain(caret.saturating_sub(1)..caret);
@@ -371,6 +388,7 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
             })
         }
         Action::Erase | Action::Clear => {}
+
         _ if typed
             .as_ref()
             .is_some_and(|run| is_stray_code(&page, run, action)) =>
@@ -397,6 +415,7 @@ fn handle_shortcut(model: &mut Model, page: &Page, action: Action) {
     if let Some(button) = page.controls().into_iter().find(has_key) {
         return activate(model, page, button);
     }
+
     let is_signed_in = model.sheet_user().is_some();
     match action {
         // These keys may be the second half of a double press.
@@ -509,6 +528,7 @@ fn handle_scan(model: &mut Model, page: &Page, input: Input) {
                 .map(|open| open.values().clone())
                 .unwrap_or_default();
             let taken = page.fields().map(|field| values.text(&field.id));
+
             close_beside_sale(model);
             for code in taken
                 .filter(|text| catalog::is_product_code(text))
@@ -539,6 +559,7 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
         let state = &model.sheet()?.state;
         Some((state.serial, state.focus_moves, state.page_key.clone()))
     };
+
     let is_unset = model
         .sheet()
         .is_some_and(|open| open.values().raw(&field.id).is_empty());
@@ -548,6 +569,7 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
     if !validate(model, std::iter::once(field)) {
         return;
     }
+
     // Enter never commits a number, but it may have ended an item's code.
     let text = model
         .sheet()
@@ -566,6 +588,7 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
     if position(model) != before || field.kind == SheetFieldKind::Search {
         return;
     }
+
     let Some(page) = model.sheet_page() else {
         return;
     };
@@ -582,6 +605,7 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
             return activate(model, &page, button);
         }
     }
+
     let next = page
         .fields()
         .skip_while(|other| other.id != field.id)
@@ -597,6 +621,7 @@ fn go_back(model: &mut Model, page: &Page) {
     let Some(open) = model.sheet() else {
         return;
     };
+
     match &page.back {
         _ if open.state.is_confirming_discard => answer_discard(model, KEEP_EDITING),
         BackBehavior::Disabled => {}

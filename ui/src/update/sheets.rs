@@ -90,11 +90,13 @@ fn reset_focus_on_new_page(model: &mut Model, serial: u64, requests: &[SheetRequ
     let Some(index) = position(model, serial) else {
         return;
     };
+
     let page = model.sheets[index].page(model);
     let state = &mut model.sheets[index].state;
     let keeps_focus = requests
         .iter()
         .any(|r| matches!(r, SheetRequest::KeepFocus));
+
     let key = (page.title, page.step);
     if state.page_key != key {
         state.page_key = key;
@@ -107,6 +109,7 @@ fn reset_focus_on_new_page(model: &mut Model, serial: u64, requests: &[SheetRequ
 
 fn perform(model: &mut Model, serial: u64, request: SheetRequest) {
     let index = position(model, serial);
+
     match request {
         SheetRequest::Query {
             tag,
@@ -117,6 +120,7 @@ fn perform(model: &mut Model, serial: u64, request: SheetRequest) {
             let Some(index) = index else {
                 return;
             };
+
             let queries = &mut model.sheets[index].state.queries;
             for earlier in queries.iter_mut().filter(|earlier| !earlier.is_blocking) {
                 earlier.tag.take_if(|earlier| *earlier == tag);
@@ -127,6 +131,7 @@ fn perform(model: &mut Model, serial: u64, request: SheetRequest) {
                 is_blocking,
             });
         }
+
         SheetRequest::Command(tag, command) => {
             if let Some(index) = index {
                 let commands = &mut model.sheets[index].state.commands;
@@ -134,6 +139,7 @@ fn perform(model: &mut Model, serial: u64, request: SheetRequest) {
             }
             model.send(command);
         }
+
         SheetRequest::Send(command) => model.send(command),
         SheetRequest::Show(query) => model.await_reply(query),
         SheetRequest::Perform(action) => actions::perform_action(model, action),
@@ -221,6 +227,7 @@ fn route_reply(model: &mut Model, ticket: RequestId, reply: Result<QueryReply, L
     let Some((serial, tag)) = found else {
         return;
     };
+
     match reply {
         Ok(reply) => deliver(model, serial, SheetEvent::Reply(tag, reply)),
         Err(problem) => {

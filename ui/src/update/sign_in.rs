@@ -40,6 +40,7 @@ pub(super) fn handle_action(model: &mut Model, action: Action) -> bool {
             return false;
         }
     }
+
     true
 }
 
@@ -54,10 +55,12 @@ fn submit(model: &mut Model) {
         .iter()
         .any(|one| one.id.number() == text);
     let is_code = (input.is_scanned() || is_label(&text)) && !is_id;
+
     // The cashier may start scanning before the lane has confirmed the sign-in.
     if !is_badge && model.in_flight.iter().any(|sent| is_sign_in(&sent.command)) {
         return enter::submit_item(model);
     }
+
     // If the expected employee is only a default, the text may be another's id.
     let is_pin = match model.staff.chosen {
         _ if model.entry.is_scan() && !crate::entry::is_barcode(&text) => false,
@@ -69,11 +72,13 @@ fn submit(model: &mut Model) {
     } else {
         None
     };
+
     let is_scan = !is_badge && expected.is_none() && is_code;
     if is_scan && !model.needs_sign_in() && model.sheet().is_none() {
         model.panels.clear();
         return enter::submit_item(model);
     }
+
     model.entry.clear();
     if is_scan {
         super::refused_scans::record_ignored(model, &text);
@@ -216,6 +221,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
             model.sheets.clear();
         }
     }
+
     if !model.needs_sign_in() && (before.locked || before.cashier.is_none()) {
         model.staff.reset_choice();
         if before.locked {

@@ -123,6 +123,7 @@ impl Sheet for TenderSheet {
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         let locale = cx.model.locale();
+
         match event {
             SheetEvent::Opened => {
                 cx.set(
@@ -140,6 +141,7 @@ impl Sheet for TenderSheet {
                 let due = self.due(cx.model);
                 let amount = due.and_then(|due| cx.values().money(AMOUNT, due.currency(), locale));
                 let with = self.method(cx.values());
+
                 pay::request(
                     cx.model,
                     Some(with),

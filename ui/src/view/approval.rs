@@ -29,6 +29,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
     let Some(request) = c.model.shown_request() else {
         return bottom_strip(rect, tile_height);
     };
+
     let detail_rows = request
         .summary
         .details
@@ -44,13 +45,16 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
         .items
         .len()
         .min((room / ROW_HEIGHT).max(1.0) as usize);
+
     let (card, rest) = split_top(rect, fixed + item_rows as f32 * ROW_HEIGHT);
     c.draw_surface(card);
     let (status, body) = split_top(card, STATUS_HEIGHT);
     show_status(c, status, request, is_own);
+
     let body = pad_sides(body, SPACE_L);
     let (title, mut body) = cut_top(body, TITLE_HEIGHT);
     show_title(c, title, request);
+
     let mut rows = |count: usize| {
         let row;
         (row, body) = cut_top(body, count as f32 * ROW_HEIGHT);
@@ -68,6 +72,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
             detail_rows,
         );
     }
+
     let who = t!(
         c,
         "approval-requested-by",
@@ -77,12 +82,14 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
     c.draw_text_left(rows(1), &who, theme::body_text(), c.palette.text_muted);
     let reason = t!(c, "approval-reason", reason = request.reason);
     c.draw_text_left(rows(1), &reason, theme::body_text(), c.palette.text_muted);
+
     if item_rows > 0 {
         let items = rows(item_rows).translate(vec2(0.0, SPACE_M));
         let rule = top_strip(items, 1.0).translate(vec2(0.0, -SPACE_S + 2.0));
         c.fill_rect(rule, 0.0, c.palette.divider);
         show_items(c, items, &request.summary.items, item_rows);
     }
+
     rest
 }
 
@@ -107,6 +114,7 @@ fn show_title(c: &mut Canvas<'_>, mut rect: Rect, request: &ApprovalRequest) {
         let drawn = c.draw_text_right(rect, &amount, font, c.palette.text);
         rect.max.x = drawn.left() - SPACE_M;
     }
+
     let action = &request.summary.action;
     let (size, rows) = if action.chars().count() > 24 {
         (19.0, 2)
@@ -144,6 +152,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect, items: &[ApprovalItem], rows: usiz
             );
         }
     }
+
     if shown < items.len() {
         let more = t!(c, "approval-more-items", count = items.len() - shown);
         c.draw_text_left(row(shown), &more, theme::body_text(), c.palette.text_muted);
@@ -162,12 +171,14 @@ fn show_buttons(c: &mut Canvas<'_>, rect: Rect, is_own: bool) {
         },
         Action::Back,
     );
+
     let toggle = if c.model.staff.is_declining {
         "approval-approve"
     } else {
         "approval-decline"
     };
     show_button(c, places[1], toggle, Action::DeclineApproval);
+
     let pending = c.model.pending_approval.as_ref();
     if is_own && pending.is_some_and(|pending| pending.allows_scanning()) {
         c.button_for(

@@ -68,6 +68,7 @@ impl<'a> Banner<'a> {
             BannerKind::Warning => (palette.warn_bg, palette.warn, palette.warn),
             BannerKind::Stop => (palette.stop, palette.stop, palette.on_stop),
         };
+
         let mut body = rect;
         if !self.buttons.is_empty() {
             let keys;
@@ -78,6 +79,7 @@ impl<'a> Banner<'a> {
                 c.button_for(place, button, message);
             }
         }
+
         c.draw_frame(body, fill, edge, theme::FOCUS_RING_WIDTH);
         let (head, rest) = split_top(body.shrink(SPACE_L), TITLE_HEIGHT);
         let icon = left_strip(head, ICON_SIZE);
@@ -92,6 +94,7 @@ impl<'a> Banner<'a> {
             ink,
             2,
         );
+
         if self.text.is_empty() {
             return rest;
         }

@@ -36,6 +36,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     if is_paid && let Some(offer) = c.model.takeover_offer() {
         return super::takeover::show_strip(c, layout.bar, &offer);
     }
+
     let state = if c.model.disconnected {
         StatusText {
             tone: Tone::Error,
@@ -45,6 +46,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     } else {
         status_text(view)
     };
+
     let (fill, color) = match state.tone {
         tone if c.model.is_training() && tone != Tone::Error => {
             (c.palette.training, c.palette.on_training)
@@ -54,14 +56,17 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         _ => c.wash(Tone::Normal),
     };
     c.fill_rect(layout.bar, 0.0, fill);
+
     let inner = pad_sides(layout.bar, theme::SPACE_L);
     let is_wide = inner.width() >= WIDE_BAR_MIN;
     let rest = show_names_and_clock(c, inner, view, is_wide, color);
+
     let slot = |place: f32| {
         let right = rest.right() - place * INDICATOR_WIDTH;
         rest.with_min_x(right - INDICATOR_WIDTH).with_max_x(right)
     };
     let last_slot = show_indicators(c, view, slot, color);
+
     let status = rest.with_max_x(slot(last_slot).left() - theme::SPACE_XS);
     // The text may run into unused slots, but the touch target keeps its size.
     let target = rest.with_max_x(slot(INDICATOR_SLOT_LAST).left() - theme::SPACE_XS);
@@ -72,6 +77,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
             Message::Do(Action::Status),
         );
     }
+
     // The other registers' states are unknown while this one is down.
     if c.model.disconnected {
         return show_status(c, status, view, state, color);
@@ -92,6 +98,7 @@ fn show_names_and_clock(
     let (mut rest, clock) = split_right(inner, CLOCK_WIDTH);
     let now = c.model.now().map(|now| c.locale().format_time(now));
     c.draw_text_right(clock, &now.unwrap_or_default(), theme::name_bold(), color);
+
     let cashier = view.register.cashier.as_ref().map_or("", |who| &who.name);
     if is_wide {
         let place;
@@ -108,6 +115,7 @@ fn show_names_and_clock(
             color,
         );
     }
+
     let name = left_strip(rest, NAME_WIDTH);
     let below = if is_wide { &view.store_name } else { cashier };
     draw_two_rows(
@@ -119,6 +127,7 @@ fn show_names_and_clock(
         theme::body_bold(),
         color,
     );
+
     rest.with_min_x(name.right() + theme::SPACE_S)
 }
 
@@ -160,6 +169,7 @@ fn show_indicators(
     if !c.model.is_signed_in() {
         return last_slot;
     }
+
     let approvals = c.model.approval_requests().len() as u64;
     let print_jobs = view
         .status
@@ -194,6 +204,7 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusTex
     } else {
         &state.headline
     };
+
     let offline_cards = view
         .offline_cards_left
         .map(|left| t!(c, "state-cards-offline", left = left));
@@ -201,6 +212,7 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusTex
         Some(text) if state.tone == Tone::Good && !c.model.is_training() => (text, None),
         other => (headline.to_owned(), other),
     };
+
     let detail = offline_cards
         .or(Some(state.detail))
         .filter(|detail| !detail.is_empty())
@@ -212,6 +224,7 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusTex
                 .map(|text| first_sentence(text))
         })
         .or_else(|| down_registers(c, view));
+
     draw_two_rows(
         c,
         rect,
@@ -253,6 +266,7 @@ fn show_indicator(c: &mut Canvas<'_>, rect: Rect, action: Action, count: u64, te
     };
     c.touch_target(rect, c.localize(name), Message::Do(action));
     c.draw_icon(rect, row.icon, 21.0, text_color);
+
     if count > 0 {
         let center = rect.center() + vec2(11.0, -10.0);
         c.ui.painter().circle_filled(center, 11.0, c.palette.accent);

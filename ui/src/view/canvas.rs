@@ -413,6 +413,7 @@ impl<'a> Canvas<'a> {
         } else {
             label_color
         };
+
         let shortcut = button.key.as_ref();
         let shortcut = shortcut.map(|name| self.draw_shortcut_hint(rect, name, key));
         let mut inner = rect.shrink2(vec2(SPACE_S, SPACE_XS));
@@ -421,6 +422,7 @@ impl<'a> Canvas<'a> {
         {
             inner.max.x = shortcut.left() - SPACE_XS;
         }
+
         let font = theme::bold_font(button.size);
         let rows = if button.label.contains(' ') { 2 } else { 1 };
         let (area, align, rows) = match button.icon {
@@ -465,6 +467,7 @@ impl<'a> Canvas<'a> {
         let Some(shortcut) = shortcut else {
             return inner;
         };
+
         let reported = self.truncated.borrow().len();
         let is_clear = |place: &Rect| {
             let galley = self.layout_text(
@@ -477,6 +480,7 @@ impl<'a> Canvas<'a> {
             );
             !Rect::from_center_size(place.center(), galley.size()).intersects(shortcut)
         };
+
         let clear = [inner, inner.with_min_y(shortcut.bottom() + 1.0)]
             .into_iter()
             .find(is_clear);
@@ -542,6 +546,7 @@ impl<'a> Canvas<'a> {
             .ui
             .painter()
             .layout_no_wrap(name.to_owned(), theme::small_text(), color);
+
         let size = galley.size() + vec2(8.0, 0.0);
         let top = if rect.height() < COMPACT_BUTTON_HEIGHT {
             rect.center().y - size.y / 2.0
@@ -550,6 +555,7 @@ impl<'a> Canvas<'a> {
         };
         let min = pos2(rect.right() - size.x - 6.0, top);
         let frame = Rect::from_min_size(min, size);
+
         let stroke = Stroke::new(1.0, color.gamma_multiply(0.5));
         self.ui.painter().rect_stroke(
             frame,
@@ -702,10 +708,12 @@ fn read_png(bytes: &[u8]) -> Option<ColorImage> {
     decoder.set_transformations(
         png::Transformations::normalize_to_color8() | png::Transformations::ALPHA,
     );
+
     let mut reader = decoder.read_info().ok()?;
     let mut pixels = vec![0; reader.output_buffer_size()?];
     let frame = reader.next_frame(&mut pixels).ok()?;
     let size = [frame.width as usize, frame.height as usize];
+
     let rgba = match frame.color_type {
         png::ColorType::Rgba => pixels,
         png::ColorType::GrayscaleAlpha => pixels

@@ -45,6 +45,7 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
         c.localize("action-customer"),
         Message::Do(Action::Customer),
     );
+
     let (text_rect, _) = split_right(pad_sides(rect, SPACE_M), 46.0);
     match customer {
         None => {
@@ -55,6 +56,7 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
             let name = c.model.customer_name();
             c.fill_rounded(rect, c.palette.accent_bg);
             let at = c.draw_text_left(text_rect, &name, theme::name_bold(), c.palette.text);
+
             let mut parts = match tier {
                 Tier::Basic => Vec::new(),
                 Tier::Silver => vec![c.localize("tier-silver").to_owned()],
@@ -68,6 +70,7 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
                     parts.push(t!(c, "owes", amount = known.owed));
                 }
             }
+
             let rest = text_rect.with_min_x((at.right() + SPACE_M).min(text_rect.right()));
             c.draw_text_left(
                 rest,
@@ -77,6 +80,7 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
             );
         }
     }
+
     c.draw_shortcut_hint(rect, "F5", c.palette.text_muted);
 }
 
@@ -106,6 +110,7 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
         if is_shown || discount.line.is_some_and(|line| cart.line(line).is_none()) {
             continue;
         }
+
         let off = match discount.value {
             DiscountValue::Percent(rate) => c.locale().format_percent(rate),
             DiscountValue::Amount(money) => c.format_total(money),
@@ -116,6 +121,7 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
         };
         chips.push((label, None, Some(VoidTarget::Discount(number))));
     }
+
     for (number, coupon) in (1..).zip(cart.terms.coupons.clone().masked()) {
         let label = t!(c, "coupon", coupon = coupon.to_string());
         chips.push((label, None, Some(VoidTarget::Coupon(number))));
@@ -124,6 +130,7 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
     for hint in hints {
         chips.push((promotion_hint_text(c, hint), None, None));
     }
+
     let mut top = rect.top();
     for (label, amount, part) in chips.into_iter().take(CHIPS_MAX) {
         let row = rect.with_min_y(top).with_max_y(top + CHIP_HEIGHT);
@@ -132,6 +139,7 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
             theme::CORNER_RADIUS_SMALL,
             c.palette.money_bg,
         );
+
         // The amount lines up with the prices below it.
         let mut text = pad_sides(row, SPACE_S);
         if let Some(amount) = amount {
@@ -149,6 +157,7 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
             (text, cross) = split_right(text, CHIP_HEIGHT);
             show_void_button(c, cross, &label, part);
         }
+
         c.draw_text_left(text, &label, theme::body_text(), c.palette.money);
         top += CHIP_HEIGHT;
     }
@@ -186,6 +195,7 @@ fn show_rows(c: &mut Canvas<'_>, rect: Rect, rows: &[&Row]) {
     if by.abs() > 0.0 && hidden > 0.0 {
         c.out.push(Message::Scroll(by));
     }
+
     let mut offset = c.model.scroll_offset.min(hidden);
     // If a line was selected with the keyboard, scroll to keep it visible.
     if let Some(at) = rows
@@ -197,6 +207,7 @@ fn show_rows(c: &mut Canvas<'_>, rect: Rect, rows: &[&Row]) {
         let spare_height = (rect.height() - ROW_HEIGHT).max(0.0);
         offset = offset.clamp((from_end - spare_height).max(0.0), from_end);
     }
+
     super::scroll::indicator(c, rect, hidden - offset, rect.height() + hidden);
     let clip = c.ui.clip_rect();
     c.ui.set_clip_rect(clip.intersect(rect));
@@ -254,6 +265,7 @@ fn detail_text(c: &Canvas<'_>, row: &Row) -> String {
     }
     parts.extend(line.detail.notes.iter().cloned());
     parts.extend(line.detail.marks.serial.clone());
+
     parts.join(" · ")
 }
 
@@ -289,18 +301,22 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
     if c.model.selected == Some(line.number) {
         c.draw_button_frame(rect, super::canvas::ButtonKind::Chosen, false);
     }
+
     let hair = Stroke::new(1.0, c.palette.divider);
     c.ui.painter()
         .hline(rect.left() + 56.0..=rect.right(), rect.bottom(), hair);
+
     let inner = rect.shrink2(vec2(SPACE_S, 3.0));
     let picture = left_square(inner, 36.0);
     show_line_image(c, picture, line);
+
     let (text_rect, mut amounts) = split_right(inner.with_min_x(inner.left() + 50.0), AMOUNT_WIDTH);
     let (badge, each) = quantity(c, line);
     let mut about = detail_text(c, row);
     if about.is_empty() {
         about = each.unwrap_or_default();
     }
+
     let mut name = if about.is_empty() && line.detail.variant.is_empty() {
         text_rect
     } else {
@@ -310,6 +326,7 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
         let at = c.draw_text_left(name, &badge, theme::name_bold(), c.palette.accent_text);
         name.min.x = at.right() + SPACE_S;
     }
+
     c.draw_text_left(
         name,
         line.product_name(),
@@ -427,6 +444,7 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect) {
     let inner = rect.shrink2(vec2(SPACE_L, SPACE_M));
     let facts = left_strip(inner, inner.width() * 0.36);
     let amount = inner.with_min_x(facts.right() + SPACE_S);
+
     // A refund is shown without a minus sign, because the label next to it already says that it is a refund.
     let text = c.format_total(due.abs());
     c.announce("total", amount, &text, Live::Polite);
@@ -440,6 +458,7 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect) {
             c.palette.text
         },
     );
+
     let lines = c.model.lines();
     let pieces: i64 = lines
         .iter()
@@ -462,6 +481,7 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect) {
             let label = t!(c, "saved", amount = totals.discount);
             rows.push((label, large, c.palette.money));
         }
+
         let mut parts = Vec::new();
         let tax = totals.tax_added + totals.tax_included;
         if !tax.is_zero() {
@@ -478,6 +498,7 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect) {
             c.palette.text_muted,
         ));
     }
+
     for (i, (label, size, color)) in rows.into_iter().enumerate() {
         let place = nth_row(facts, i, facts.height() / 3.0);
         c.draw_text_left(place, &label, theme::text(size), color);

@@ -82,6 +82,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
             receipt,
         );
     }
+
     let (main, summary) = split_bottom(body, SUMMARY_HEIGHT);
     if has_cash {
         let title = c.localize(if is_refund {
@@ -102,11 +103,13 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         let accent = if is_refund { ink } else { p.money };
         show_settled(c, main, receipt, ink, accent);
     }
+
     let (text, font) = match manual_refunds(c, receipt) {
         Some(text) => (text, theme::bold_font(24.0)),
         None => (payment_summary(c, receipt), theme::text(22.0)),
     };
     c.draw_paragraph(summary, Align2::LEFT_CENTER, &text, font, ink, 2);
+
     show_buttons(c, keys, button, next_button, ink);
 }
 
@@ -140,6 +143,7 @@ fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, ink: Color32,
     } else {
         (Icon::CircleCheck, "outcome-paid", "outcome-no-change")
     };
+
     let place = left_strip(rect, ICON_SIZE);
     c.draw_icon(place, icon, ICON_SIZE, accent);
     let words = rect.with_min_x(place.right() + SPACE_XL);
@@ -153,6 +157,7 @@ fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, ink: Color32,
         ink,
         2,
     );
+
     let detail = t!(c, detail, amount = total.abs());
     let below = words.with_min_y(middle + SPACE_XS);
     c.draw_label(
@@ -169,10 +174,12 @@ fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money, ink: Color3
     let pieces = change_breakdown(change);
     let slot_width = rect.width() / pieces.len().max(1) as f32;
     let width = DENOMINATION_WIDTH.min(slot_width - SPACE_S);
+
     for (i, (count, value)) in pieces.into_iter().enumerate() {
         let left = rect.left() + (width + SPACE_S) * i as f32;
         let place = Rect::from_min_size(pos2(left, rect.top()), vec2(width, DENOMINATION_HEIGHT));
         c.fill_rounded(place, ink.gamma_multiply(0.16));
+
         let caption = format!("{count} × {}", c.model.locale().format_denomination(value));
         let font = theme::bold_font(if width < DENOMINATION_WIDTH {
             20.0
@@ -256,6 +263,7 @@ fn show_buttons(
     } else {
         &[Action::Email, Action::VoidReceipt]
     };
+
     for (place, &action) in places.into_iter().tail(actions.len()).zip(actions) {
         let row = command_info(action);
         let mut button = c.labeled(row.label_id).kind(kind).size(18.0);

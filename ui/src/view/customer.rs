@@ -30,6 +30,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
     let Some(view) = &c.model.view else {
         return;
     };
+
     let (top, body) = cut_top(rect, 40.0);
     c.draw_text_left(
         top,
@@ -37,9 +38,11 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         theme::text(24.0),
         c.palette.text_muted,
     );
+
     if let Some(receipt) = &c.model.receipt {
         return super::receipt_code::show(c, body, receipt);
     }
+
     let rows = c.model.rows();
     let Some((newest, others)) = rows.split_last() else {
         let greeting = c.localize("welcome");
@@ -52,6 +55,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         );
         return;
     };
+
     let large = bottom_strip(rect, 210.0).with_max_y(rect.bottom() - 90.0);
     c.fill_rounded(large, c.palette.newest);
     show_item_row(c, pad_sides(large, SPACE_L), newest, 38.0);
@@ -127,17 +131,20 @@ fn show_amount_due(c: &mut Canvas<'_>, rect: Rect) {
         (None, Some(rest)) => (Some(rest), "card-or-cash"),
         (None, None) => (None, "welcome"),
     };
+
     let middle = Rect::from_center_size(rect.center(), vec2(rect.width(), 120.0));
     if let Some(amount) = amount {
         let amount = c.format_total(amount);
         c.draw_text_right(middle, &amount, theme::bold_font(96.0), text_color);
     }
+
     let saved = c.model.totals().map(|totals| totals.discount);
     if let Some(saved) = saved.filter(|saved| !saved.is_zero()) {
         let message = t!(c, "saved", amount = saved);
         let above = middle.translate(vec2(0.0, -90.0));
         c.draw_text_right(above, &message, theme::bold_font(28.0), text_color);
     }
+
     let below = rect.with_min_y(middle.bottom() + SPACE_XL);
     let message = c.localize(message);
     c.draw_paragraph(

@@ -54,6 +54,7 @@ pub fn show(c: &mut Canvas<'_>, pad: KeypadKind) -> Rect {
         ["1", "2", "3"],
         [left, "0", right],
     ];
+
     let places: Vec<Rect> = grid_cells(layout.keypad, 4, 4).collect();
     let digits = places.chunks(4).flat_map(|row| &row[..3]);
     for (place, key) in digits.zip(keys.into_iter().flatten()) {
@@ -109,12 +110,14 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
         Language::French => ["azertyuiop", "qsdfghjklm", "wxcvbn-.@"],
         _ => ["qwertyuiop", "asdfghjkl-", "zxcvbnm.@"],
     };
+
     let digits = if shifted { "_*:,+/'&%#" } else { "1234567890" };
     let rows = if c.model.keyboard == KeyboardLayer::Symbols {
         ["!\"#$%&'()*", "+,-./:;<=>", "?@[\\]^_`{|", "}~", ""]
     } else {
         [digits, top, middle, bottom, more]
     };
+
     let places: Vec<Rect> = grid_cells(rect, COLUMNS, rows.len()).collect();
     for (row, keys) in rows.iter().enumerate() {
         for (column, key) in keys.chars().enumerate() {
@@ -132,6 +135,7 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
             );
         }
     }
+
     c.icon_button(places[44], "shift", Icon::ArrowBigUp, Message::Shift);
     let space = Message::Typed(" ".to_owned());
     c.icon_button(places[45].union(places[46]), "space", Icon::Space, space);

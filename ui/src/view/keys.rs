@@ -59,6 +59,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
 fn show_entry_row(c: &mut Canvas<'_>, rect: Rect) {
     let (line, find) = split_right(rect, FIND_BUTTON_WIDTH);
     let line = show_undo_button(c, line);
+
     let is_item_list = c
         .model
         .panels
@@ -71,6 +72,7 @@ fn show_entry_row(c: &mut Canvas<'_>, rect: Rect) {
             c.out.push(Message::Do(Action::Find));
         }
     }
+
     show_input_line(c, line);
     let button = c.labeled("action-find").icon(Icon::Search);
     c.button_for(find, button, Message::Do(Action::Find));
@@ -114,6 +116,7 @@ pub fn input_placeholder(c: &Canvas<'_>) -> String {
         };
         return c.localize(id).to_owned();
     }
+
     let id = match c.model.panels.last() {
         _ if c.model.is_asking_for_pin() => match c.model.expected_employee() {
             Some(_) => "prompt-pin",
@@ -136,6 +139,7 @@ pub fn input_placeholder(c: &Canvas<'_>) -> String {
         _ if c.model.is_paying() => "prompt-cash",
         _ => "prompt-code",
     };
+
     c.localize(id).to_owned()
 }
 
@@ -143,6 +147,7 @@ pub fn input_placeholder(c: &Canvas<'_>) -> String {
 pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
     let typed = c.model.shown_entry();
     let placeholder = input_placeholder(c);
+
     let id = c.ui.scope_id().with("entry");
     let response = c.ui.interact(rect, id, Sense::hover());
     response.widget_info(|| {
@@ -150,12 +155,14 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
         info.current_text_value = Some(typed.clone());
         info
     });
+
     c.draw_frame(
         rect,
         c.palette.surface,
         c.palette.accent,
         theme::FOCUS_RING_WIDTH,
     );
+
     let (text_rect, side) = split_right(pad_sides(rect, theme::SPACE_L), 44.0);
     if typed.is_empty() {
         let icon = left_square(text_rect, 22.0);
@@ -178,6 +185,7 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
             at.right_bottom() + vec2(4.0, -3.0),
         );
         c.fill_rect(caret, 0.0, c.palette.accent);
+
         c.touch_target(side, c.localize("action-clear"), Message::Do(Action::Erase));
         c.draw_icon(side, Icon::Delete, 24.0, c.palette.text_muted);
     }

@@ -52,6 +52,7 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
         _ => c.localize(menu.title_id()),
     };
     let body = show_title(c, rect, words);
+
     let rows = menu.entries().collect_vec();
     let columns = if rows.len() > 15 { 4 } else { 3 };
     let high = rows.len().div_ceil(columns).max(3);
@@ -60,6 +61,7 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
         if !c.model.is_offered(row.action) {
             continue;
         }
+
         let label = c.localize(row.label_id);
         let ink = c.card(
             place,
@@ -67,9 +69,11 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
             c.kind_for(row.action, ButtonKind::Plain),
             Message::Pick(i),
         );
+
         let inner = place.shrink(SPACE_S);
         let icon = left_square(inner, 26.0);
         c.draw_icon(icon, row.icon, 22.0, c.palette.text_muted);
+
         let words = inner.with_min_x(icon.right() + SPACE_S);
         let number = c.draw_shortcut_hint(place, &(i + 1).to_string(), c.palette.text_muted);
         let words = words.with_max_x(number.left() - SPACE_XS);
@@ -81,6 +85,7 @@ fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
             ink,
             2,
         );
+
         // Mark entries that need approval from a higher role.
         if role.is_some_and(|role| role < c.model.role_for(row.action)) {
             let at = place.max - vec2(18.0, 18.0);
@@ -118,6 +123,7 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
             KeypadKind::Digits
         }
     };
+
     let mut beside = keypad::show(c, pad);
     if matches!(c.model.input_target(), InputTarget::Value(_)) {
         // The keyboard leaves no room beside it, so the key then covers the title.
@@ -132,6 +138,7 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
         show_commit_key(c, key);
         beside = rest;
     }
+
     show_question(c, beside, &question);
 }
 
@@ -219,6 +226,7 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
         keypad::show_keyboard(c, below);
         body = above;
     }
+
     if list.rows.is_empty() {
         let text = c.localize(if list.kind.is_search() && c.model.entry.is_empty() {
             "prompt-search"
@@ -236,6 +244,7 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
         );
         return;
     }
+
     let fit = (body.height() / ROW_HEIGHT).max(1.0) as usize;
     if list.rows.len() > fit {
         let keys;
@@ -249,10 +258,12 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
             c.action_icon(place, action);
         }
     }
+
     let first = (list.selected.min(list.rows.len() - 1) + 1).saturating_sub(fit);
     let height = |rows: usize| rows as f32 * ROW_HEIGHT;
     let viewport = top_strip(body, height(fit));
     super::scroll::indicator(c, viewport, height(first), height(list.rows.len()));
+
     for i in (first..list.rows.len()).take(fit) {
         let mut place = nth_row(body, i - first, ROW_HEIGHT);
         place.max.y -= SPACE_XS;
@@ -271,6 +282,7 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel, place: usize) {
             Message::Pick(place),
         );
     }
+
     let mut inner = rect.shrink2(vec2(SPACE_S, 2.0));
     if is_numbered {
         let number = c.draw_shortcut_hint(rect, &(place + 1).to_string(), c.palette.text_muted);
@@ -281,11 +293,13 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel, place: usize) {
         c.draw_item_image(picture, &row.title, &row.detail);
         inner.min.x = picture.right() + SPACE_S;
     }
+
     if !row.amount.is_empty() {
         let amount;
         (inner, amount) = split_right(inner, 120.0);
         c.draw_text_right(amount, &row.amount, theme::body_bold(), c.palette.text);
     }
+
     show_row_text(c, inner, row);
 }
 
@@ -314,9 +328,11 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
     let day = c.locale().format_date(receipt.day);
     let title = t!(c, "receipt-of", receipt = receipt.id, day = day);
     let body = show_title(c, rect, &title);
+
     let (lines, keys) = split_bottom(body, 66.0);
     let (lines, money) = split_bottom(lines, 40.0);
     show_receipt_lines(c, lines, selection);
+
     let (money, receipt_buttons) = split_right(money, 250.0);
     show_refund_tenders(c, money, selection);
     for (place, action) in
@@ -327,6 +343,7 @@ fn show_receipt(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection) {
             .kind(c.kind_for(action, ButtonKind::Plain));
         c.button_for(place, button.small(), Message::Do(action));
     }
+
     if !selection.is_returning {
         let actions = [
             Action::ReturnItems,
@@ -403,6 +420,7 @@ fn show_receipt_line(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection
             t!(c, "returned-of", count = count, left = left)
         }
     };
+
     let number = c.draw_shortcut_hint(rect, &(place + 1).to_string(), c.palette.text_muted);
     let inner = rect.shrink2(vec2(SPACE_S, 2.0));
     let inner = inner.with_max_x(number.left() - SPACE_S);
@@ -419,6 +437,7 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelecti
         .refunds
         .iter()
         .filter(|tender| tender.refundable.minor() > 0);
+
     // Show each tender's refund limit only if there are several tenders. With a single tender, the limit
     // could be mistaken for the amount being refunded.
     let has_several = tenders.clone().count() > 1;
@@ -432,6 +451,7 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelecti
             }
         })
         .join(", ");
+
     let text = t!(c, "money-goes", ways = ways);
     c.draw_text_left(rect, &text, theme::small_text(), c.palette.money);
 }

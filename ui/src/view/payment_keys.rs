@@ -145,6 +145,7 @@ fn show_refund_keys(c: &mut Canvas<'_>, layout: &ScreenLayout, cash: Rect, typed
         (cash, Action::ExactCash, "refund-key-cash"),
         (layout.card, Action::Card, "refund-key-card"),
     ];
+
     for (rect, action, id) in keys {
         let mut options = c.model.refund_options().iter();
         let (label, kind) = match options.find(|option| refund_key(&option.kind) == action) {
@@ -166,6 +167,7 @@ fn show_refund_keys(c: &mut Canvas<'_>, layout: &ScreenLayout, cash: Rect, typed
         };
         show_key(c, rect, action, &label, kind);
     }
+
     let next = c.model.refund_options().first();
     let next = next.filter(|next| refund_key(&next.kind) == Action::OtherTenders);
     let (label, kind) = match next {
@@ -182,6 +184,7 @@ fn show_refund_keys(c: &mut Canvas<'_>, layout: &ScreenLayout, cash: Rect, typed
             ButtonKind::Plain,
         ),
     };
+
     show_key(c, layout.other_tenders, Action::OtherTenders, &label, kind);
 }
 

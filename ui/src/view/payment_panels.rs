@@ -39,6 +39,7 @@ fn show_methods(c: &mut Canvas<'_>, rect: Rect, entries: &[MethodEntry], amount:
         title = format!("{title}: {}", c.locale().format_number(amount));
     }
     let body = show_title(c, rect, &title);
+
     let columns = if entries.len() > 12 { 4 } else { 3 };
     let rows = entries.len().div_ceil(columns).max(3);
     for (i, (place, entry)) in grid_cells(body, columns, rows).zip(entries).enumerate() {
@@ -52,6 +53,7 @@ fn show_methods(c: &mut Canvas<'_>, rect: Rect, entries: &[MethodEntry], amount:
             MethodEntry::Custom(name) => highlight(TenderKind::Custom(name.clone())),
             MethodEntry::Foreign(_) => ButtonKind::Plain,
         };
+
         let label = entry.label(c.model);
         let button = Button::new(&label).kind(kind).key((i + 1).to_string());
         c.button_for(place, button, Message::Pick(i));
@@ -65,6 +67,7 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
     } else {
         "payment-total-changed"
     };
+
     let (title, hint) = match warning {
         PaymentWarning::TotalChanged => {
             (t!(c, changed, amount = due), "payment-total-changed-hint")
@@ -74,6 +77,7 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
             "payment-approval-pending-hint",
         ),
     };
+
     let back = if warning == PaymentWarning::UnfinishedChange {
         "payment-wait"
     } else {
@@ -103,12 +107,14 @@ fn show_standalone(c: &mut Canvas<'_>, rect: Rect, attempt: &PaymentAttempt) {
     } else {
         ("standalone-charge", BannerKind::Card, ButtonKind::Confirm)
     };
+
     let title = t!(c, id, amount = attempt.money());
     let approved = format!(
         "{} {}",
         c.localize("standalone-approved"),
         c.format_total(attempt.money())
     );
+
     Banner::new(
         kind,
         Icon::CreditCard,
@@ -170,6 +176,7 @@ pub fn show_card_request(c: &mut Canvas<'_>, rect: Rect, open: &PendingCardReque
     let amount = c.format_total(open.request.operation.amount());
     let is_charge = matches!(open.request.operation, CardOperation::Pay { .. });
     let cancel = c.labeled("action-cancel-card").key("Esc");
+
     if open.unknown_reason.is_some() {
         let title = if is_charge {
             "card-maybe-charged"
@@ -203,6 +210,7 @@ pub fn show_card_request(c: &mut Canvas<'_>, rect: Rect, open: &PendingCardReque
         .show(c, rect);
         return;
     }
+
     let prompt = c
         .model
         .view
@@ -213,6 +221,7 @@ pub fn show_card_request(c: &mut Canvas<'_>, rect: Rect, open: &PendingCardReque
     } else {
         prompt.unwrap_or(c.localize("card-waiting"))
     };
+
     let (kind, label) = if is_charge {
         (BannerKind::Card, "action-card")
     } else {

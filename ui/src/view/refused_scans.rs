@@ -79,6 +79,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) -> f32 {
 
 fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
     c.fill_rect(rect, theme::CORNER_RADIUS_SMALL, c.palette.stop);
+
     let code = || scan.code.clone();
     let mut keys = Vec::new();
     if scan.is_unknown {
@@ -86,11 +87,13 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
         keys.push(("action-add-item", Message::AddItem(code())));
     }
     keys.push(("put-away", Message::Dismiss(code())));
+
     let inner = rect.shrink2(vec2(SPACE_S, 5.0));
     let (words, side) = split_right(inner, KEY_WIDTH * keys.len() as f32);
     let (above, below) = cut_top(words, 22.0);
     let ink = c.palette.on_stop;
     let font = theme::body_bold();
+
     if scan.is_unknown {
         c.draw_paragraph(words, Align2::LEFT_CENTER, &title(c, scan), font, ink, 3);
     } else {
@@ -104,6 +107,7 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
             2,
         );
     }
+
     for (place, (id, message)) in grid_cells(side, keys.len(), 1).zip(keys) {
         c.button_for(place, c.labeled(id).small(), message);
     }

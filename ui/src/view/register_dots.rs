@@ -21,6 +21,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, status: &LaneStatus, slots: usize) -
         rect.height(),
         c.palette.surface,
     );
+
     let center = |slot: usize| {
         pos2(
             pill.left() + theme::SPACE_XS + PITCH * (slot as f32 + 0.5),
@@ -35,6 +36,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, status: &LaneStatus, slots: usize) -
             RegisterCondition::of(lane),
         );
     }
+
     let at = center(shown.len());
     let label = format!("+{}", rest.len());
     match rest.first().map(|lane| RegisterCondition::of(lane)) {
@@ -42,6 +44,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, status: &LaneStatus, slots: usize) -
         Some(_) => draw_number(c, at, &label, c.palette.text),
         None => {}
     }
+
     pill.right()
 }
 
@@ -50,6 +53,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, status: &LaneStatus, slots: usize) -
 fn draw_dot(c: &Canvas<'_>, center: Pos2, label: &str, condition: RegisterCondition) {
     let painter = c.ui.painter();
     let p = c.palette;
+
     let color = match condition {
         RegisterCondition::This | RegisterCondition::Connected => {
             painter.circle_filled(center, RADIUS, p.confirm);
@@ -65,6 +69,7 @@ fn draw_dot(c: &Canvas<'_>, center: Pos2, label: &str, condition: RegisterCondit
         RegisterCondition::Down => {
             let square = Rect::from_center_size(center, vec2(RADIUS, RADIUS) * 2.0);
             painter.rect_filled(square, 2.0, p.stop);
+
             let badge = square.right_top() + vec2(-1.0, 1.0);
             painter.circle_filled(badge, 5.5, p.text);
             for arm in [vec2(2.5, 2.5), vec2(2.5, -2.5)] {
@@ -73,6 +78,7 @@ fn draw_dot(c: &Canvas<'_>, center: Pos2, label: &str, condition: RegisterCondit
             p.on_stop
         }
     };
+
     draw_number(c, center, label, color);
 }
 

@@ -127,6 +127,7 @@ fn show_keyboard(pen: &mut Pen<'_, '_>, rect: Rect) -> Rect {
 fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page, has_keyboard: bool) -> Rect {
     let (mut header, mut rest) = split_top(rect, HEADER_HEIGHT);
     let c = &mut *pen.c;
+
     if page.back != BackBehavior::Disabled {
         // Beside the cart, Back is on the right, as it is in the panels.
         let back;
@@ -138,9 +139,11 @@ fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page, has_keyboard: boo
         }
         c.back_button(back);
     }
+
     if page.has_logo {
         header.max.x = show_logo(c, header) - SPACE_L;
     }
+
     let font = theme::bold_font(26.0);
     if page.subtitle.is_empty() {
         c.draw_text_left(header, &page.title, font, c.palette.text);
@@ -150,12 +153,14 @@ fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page, has_keyboard: boo
         let font = theme::small_text();
         c.draw_text_left(subtitle, &page.subtitle, font, c.palette.text_muted);
     }
+
     // The keyboard leaves no room for the steps.
     if !page.steps.is_empty() && !has_keyboard {
         let steps;
         (steps, rest) = split_top(rest, STEPS_HEIGHT);
         show_steps(c, steps, page);
     }
+
     rest
 }
 
@@ -185,6 +190,7 @@ fn show_steps(c: &mut Canvas<'_>, rect: Rect, page: &Page) {
         } else {
             c.fill_rect(bar.shrink2(vec2(0.0, 2.0)), 1.0, c.palette.border);
         }
+
         let (font, color) = if i == page.step {
             (
                 theme::bold_font(theme::FONT_SIZE_SMALL),
@@ -202,6 +208,7 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
     if page.footer.is_empty() && page.summary.is_empty() {
         return rect;
     }
+
     let (above, footer) = rect.split_top_bottom_at_y(rect.bottom() - FOOTER_HEIGHT);
     let is_confirming = pen.open.state.is_confirming_discard;
     let summary = if pen.open.is_busy() && !is_confirming {
@@ -209,12 +216,14 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
     } else {
         &page.summary
     };
+
     let widths: Vec<f32> = (page.footer.iter())
         .map(|button| pen.button_width(button).max(FOOTER_BUTTON_WIDTH_MIN))
         .collect();
     let reserved = if page.summary.is_empty() { 0.0 } else { 220.0 };
     let room = footer.width() - reserved - SPACE_M * widths.len() as f32;
     let scale = (room / widths.iter().sum::<f32>()).min(1.0);
+
     let mut place = footer;
     for (button, width) in page.footer.iter().zip(widths).rev() {
         let rest = &mut place;
@@ -230,6 +239,7 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         } else {
             rest.with_min_x(rest.right() - width)
         };
+
         if scale < 1.0 && !is_wide {
             // The label needs the room more than the icon and the shortcut do.
             let mut bare = button.clone();
@@ -241,6 +251,7 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         } else {
             pen.button(place, button);
         }
+
         if button.is_apart {
             rest.min.x = place.right() + SPACE_L;
         } else {

@@ -27,6 +27,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         layout.cart
     };
     let (people, buttons) = split_bottom(people, BUTTON_HEIGHT);
+
     let tiles = match c.model.pin_prompt() {
         None => show_sign_in(c, people, buttons),
         Some(PinPrompt::Manager { role, action, .. }) => {
@@ -40,6 +41,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         }
         Some(_) => approval::show(c, people, buttons, TILE_HEIGHT),
     };
+
     show_tiles(c, tiles);
     show_pad(c, layout);
 }
@@ -85,6 +87,7 @@ fn show_tiles(c: &mut Canvas<'_>, rect: Rect) {
     let rows = super::tiles::fitting(rect.height(), TILE_HEIGHT);
     let grid = rect.with_max_y(rect.top() + rows as f32 * pitch - SPACE_S);
     let places: Vec<Rect> = grid_cells(grid, columns, rows).collect();
+
     let is_paged = people.len() > places.len();
     let per_page = places.len() - usize::from(is_paged);
     let pages = people.len().div_ceil(per_page).max(1);
@@ -94,12 +97,14 @@ fn show_tiles(c: &mut Canvas<'_>, rect: Rect) {
         .iter()
         .position(|one| Some(one.id.0.as_str()) == expected);
     let page = (at.unwrap_or(0) / per_page + c.model.staff.page) % pages;
+
     for (place, person) in places
         .iter()
         .zip(people.iter().skip(page * per_page).take(per_page))
     {
         show_tile(c, *place, person, Some(person.id.0.as_str()) == expected);
     }
+
     if is_paged {
         let label = t!(c, "staff-more", page = (page + 1), pages = pages);
         c.button_for(
@@ -119,6 +124,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
         ButtonKind::Chosen.when(is_chosen),
         choose,
     );
+
     let inner = rect.shrink2(vec2(SPACE_M, SPACE_S));
     let avatar = left_square(inner, 42.0);
     let (disc, letters) = if is_chosen {
@@ -135,6 +141,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
         letters,
         1,
     );
+
     let words = inner.with_min_x(avatar.right() + SPACE_M);
     let (name, detail) = words.split_top_bottom_at_fraction(0.56);
     c.draw_decorative_text(
@@ -145,6 +152,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
         p.text,
         1,
     );
+
     let mut text = format!(
         "{} · {}",
         c.localize(role_label_id(person.role)),
@@ -176,6 +184,7 @@ fn show_pad(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         (None, Some(_)) => c.localize("prompt-pin"),
         (None, None) => c.localize("staff-choose"),
     };
+
     let hint = c.localize(match (expected, c.model.shown_request()) {
         (None, _) => "staff-choose-hint",
         (Some(_), None) => "staff-pin-hint",

@@ -23,6 +23,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
 
     let tenders = c.model.cart().map_or(&[][..], |cart| &cart.tenders);
     let parts = keypad::show(c, KeypadKind::Amount);
+
     let pages = tenders.len().div_ceil(TENDERS_SHOWN).max(1);
     let end = tenders.len() - c.model.tender_page % pages * TENDERS_SHOWN;
     if pages > 1 {
@@ -32,6 +33,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
             Message::NextTenderPage,
         );
     }
+
     let shown = (1..)
         .zip(&tenders[..end])
         .skip(end.saturating_sub(TENDERS_SHOWN));
@@ -53,6 +55,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         (c.palette.money_bg, c.palette.money)
     };
     c.fill_rounded(rect, fill);
+
     let (inner, cross) = split_right(rect.with_min_x(rect.left() + theme::SPACE_S), 48.0);
     let name = kind.localize(c.locale());
     let detail = if let Some(card) = tender.card() {
@@ -71,6 +74,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         let given = tender.foreign_amount();
         given.map(|given| c.format_total(given)).unwrap_or_default()
     };
+
     let line = if detail.is_empty() {
         inner
     } else {
@@ -84,6 +88,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         theme::body_bold(),
         text_color,
     );
+
     if !detail.is_empty() {
         c.draw_text_left(
             inner.with_min_y(line.bottom()),
@@ -92,6 +97,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
             text_color,
         );
     }
+
     if !tender.is_rounding() {
         show_void_button(c, cross, name, VoidTarget::Tender(number));
     }

@@ -141,6 +141,7 @@ fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &[TileTab<'_>], view: &Til
             Message::Page(target),
         );
     };
+
     let (rest, keypad) = split_right(rect, SMALL_BUTTON_WIDTH);
     show_tab(
         c,
@@ -149,12 +150,14 @@ fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &[TileTab<'_>], view: &Til
         *view == TileView::Keypad,
         TileView::Keypad,
     );
+
     let (mut rest, custom) = split_right(rest, CUSTOM_AMOUNT_WIDTH);
     c.button_for(
         custom,
         c.labeled("action-custom-amount").small(),
         Message::Do(Action::CustomAmount),
     );
+
     if tabs.len() > fitting(rest.width(), TAB_WIDTH) {
         let all;
         (rest, all) = split_right(rest, SMALL_BUTTON_WIDTH);
@@ -167,6 +170,7 @@ fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &[TileTab<'_>], view: &Til
             TileView::Tabs { page: 0 },
         );
     }
+
     let count = fitting(rest.width(), TAB_WIDTH);
     let chosen = match view {
         TileView::Items { tab, .. } => Some(*tab),
@@ -203,11 +207,13 @@ fn paged_cells(
     if count <= cells.len() {
         return (0..count).zip(cells).collect();
     }
+
     let Some(pager) = cells.pop() else {
         return Vec::new();
     };
     let pages = count.div_ceil(cells.len());
     let page = page.min(pages - 1);
+
     let (label, buttons) = cut_top(pager, 28.0);
     let text = t!(c, "tiles-page", page = (page + 1), pages = pages);
     c.draw_label(
@@ -217,6 +223,7 @@ fn paged_cells(
         theme::small_bold(),
         c.palette.text_muted,
     );
+
     let turns = [
         ("tiles-previous-page", Icon::ChevronLeft, pages - 1),
         ("tiles-next-page", Icon::ChevronRight, 1),
@@ -229,6 +236,7 @@ fn paged_cells(
             Message::Page(view.with_page((page + step) % pages)),
         );
     }
+
     (page * cells.len()..count).zip(cells).collect()
 }
 
@@ -239,6 +247,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, item: &ItemMatch) {
         ButtonKind::Plain,
         Message::Sell(item.code.clone()),
     );
+
     let inner = rect.shrink(SPACE_S);
     let side = if rect.height() < PHOTO_TILE_HEIGHT {
         PICTURE_SIZE
@@ -270,6 +279,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, item: &ItemMatch) {
         c.palette.text_muted,
         rows,
     );
+
     show_name(
         c,
         inner.with_min_y(picture.bottom() + 2.0),

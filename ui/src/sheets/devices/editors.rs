@@ -48,6 +48,7 @@ impl Editor {
     pub fn open(kind: DeviceKind, setup: &DeviceSetup, cx: &mut SheetContext<'_>) -> Editor {
         cx.set(ADDRESS, super::address(setup, kind).unwrap_or_default());
         cx.set(SECRET, "");
+
         match kind {
             DeviceKind::Printer => {
                 let printer = setup.printer.clone().unwrap_or_default();
@@ -55,6 +56,7 @@ impl Editor {
                 cx.choose("kind", &PRINTER_KINDS, printer.kind);
                 Editor::Printer
             }
+
             DeviceKind::Scale => {
                 let in_pounds = setup.scale.as_ref().map(|it| it.in_pounds);
                 cx.set(
@@ -63,6 +65,7 @@ impl Editor {
                 );
                 Editor::Scale
             }
+
             DeviceKind::Terminal => {
                 cx.set("version", "1");
                 if let TerminalSetup::Integrated { name, adyen, .. } = &setup.terminal {
@@ -74,6 +77,7 @@ impl Editor {
                 }
                 Editor::TerminalKind
             }
+
             DeviceKind::Mail => {
                 let mail = &setup.mail;
                 cx.choose("encryption", &ENCRYPTIONS, mail.security);
@@ -107,6 +111,7 @@ impl Editor {
         let text = |id| values.string(id);
         let address = text(ADDRESS);
         let is_kept = button != REMOVE;
+
         Some(match self {
             Editor::Printer => {
                 let narrow_paper = text("paper") == "58";
@@ -137,6 +142,7 @@ impl Editor {
                     cx.reject("port", "devices-port-invalid");
                     return None;
                 };
+
                 let server = MailServer {
                     server: address,
                     port,
@@ -173,6 +179,7 @@ impl Editor {
                 .placeholder(example)
                 .required()
         };
+
         let mut page = match self {
             Editor::TerminalKind => return terminal_kinds(model, &setup.terminal),
             Editor::Printer => model
@@ -224,6 +231,7 @@ impl Editor {
                 address("devices-mail-server", "smtp.example.com"),
             ),
         };
+
         if self == Editor::Adyen {
             page = with_adyen_fields(page, model, setup, found);
         }
@@ -234,6 +242,7 @@ impl Editor {
         if super::address(setup, self.kind()).is_some() && self.kind() != DeviceKind::Terminal {
             page = page.button(model.button(REMOVE, "devices-remove"));
         }
+
         page.button(model.primary_button(SAVE, "devices-save"))
     }
 }
@@ -245,6 +254,7 @@ fn candidates(model: &Model, values: &FieldValues, found: Option<&[DeviceCandida
         Some([]) => return model.note("devices-none-found", Tone::Info),
         Some(found) => found,
     };
+
     let tiles = found.iter().map(|one| {
         let is_port = one.address.starts_with('/') || one.address.starts_with("usb:");
         SheetButton::new(format!("{CANDIDATE}{}", one.address), &one.name)
@@ -266,6 +276,7 @@ fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
         TerminalSetup::Integrated { adyen: None, .. } => "nexo",
         TerminalSetup::Integrated { .. } => "adyen",
     };
+
     let tile = |id, icon, label, detail| {
         model
             .tile_button(id, icon, label, detail)
@@ -297,6 +308,7 @@ fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
             "devices-terminal-none-help",
         ),
     ];
+
     model
         .page("devices-terminal")
         .block(PageBlock::Tiles(tiles))
@@ -325,6 +337,7 @@ fn with_adyen_fields(
         setup.terminal,
         TerminalSetup::Integrated { adyen: Some(_), .. }
     );
+
     let files = found.iter().flat_map(|found| &found.certificates);
     let files = files.map(|file| (file.address.as_str(), file.name.as_str()));
     let kept = is_stored.then(|| ("", model.localize("devices-unchanged")));
@@ -333,6 +346,7 @@ fn with_adyen_fields(
         model.localize("devices-certificate"),
         kept.into_iter().chain(files),
     );
+
     page.field_row([
         model.text_field("key", "devices-key-id").required(),
         SheetField::count("version", model.localize("devices-key-version")).required(),
@@ -351,6 +365,7 @@ fn mail_page(model: &Model, setup: &DeviceSetup, server: SheetField) -> Page {
         ("tls", "TLS"),
         ("none", model.localize("devices-unencrypted")),
     ];
+
     model
         .page("devices-mail")
         .field_row([

@@ -66,6 +66,7 @@ pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> P
         Step::Items | Step::RecoveryKey => page = page.button(next.commit().apart()),
         _ => page = page.button(next),
     }
+
     if sheet.is_waiting {
         page.summary(model.localize(waiting)).without_back()
     } else if sheet.previous_step().is_some() {
@@ -115,6 +116,7 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
         let hint = model.localize("setup-country-hint");
         return page.block(list.hint(hint));
     };
+
     let rates = (0..rate_count(country)).map(|index| match index {
         0 => fields::rate_field(0, model.localize("setup-rate-standard")).required(),
         _ => {
@@ -127,6 +129,7 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
             fields::rate_field(index, label).placeholder(model.localize("setup-optional"))
         }
     });
+
     let rates_note = match country.vat() {
         Some(_) => "setup-rates-known",
         None => "setup-rates-unknown",
@@ -232,6 +235,7 @@ fn devices(model: &Model) -> Page {
         };
         Figure::new(model.localize(label), model.localize(value)).tone(tone)
     };
+
     let takes_cards = view.is_some_and(|view| view.tenders.terminal != CardTerminalKind::None);
     let open = model.tile_button(
         DEVICES,
@@ -239,6 +243,7 @@ fn devices(model: &Model) -> Page {
         "setup-devices",
         "setup-devices-detail",
     );
+
     model
         .page("setup-devices-title")
         .block(PageBlock::Tiles(vec![open]))

@@ -55,6 +55,7 @@ impl Pen<'_, '_> {
                 title,
                 text,
             } => self.show_hero(area, *icon, *tone, title, text),
+
             PageBlock::Figures(figures) => {
                 self.show_grid(area, figures, FIGURE_WIDTH_MIN, Self::show_figures)
             }
@@ -64,6 +65,7 @@ impl Pen<'_, '_> {
             }
             PageBlock::Fields(all) => self.show_grid(area, all, FIELD_WIDTH_MIN, Self::show_fields),
             PageBlock::PageTable(content) => self.show_table(area, content),
+
             PageBlock::Buttons(buttons) => {
                 let (places, height) = flow(area, buttons.iter().map(|b| self.button_width(b)));
                 for (place, button) in places.into_iter().zip(buttons) {
@@ -74,6 +76,7 @@ impl Pen<'_, '_> {
             PageBlock::Tiles(tiles) => {
                 self.show_grid(area, tiles, TILE_WIDTH_MIN, Self::show_tiles)
             }
+
             PageBlock::QrCode(text) => self.show_qr_code(area, text),
             PageBlock::CardFrame(width) => {
                 let width = f32::from(*width) / self.c.ui.ctx().zoom_factor();
@@ -84,6 +87,7 @@ impl Pen<'_, '_> {
                     .draw_frame(frame, fill, edge, theme::FOCUS_RING_WIDTH);
                 frame.height()
             }
+
             PageBlock::Code(code) => {
                 let place = top_strip(area, 104.0);
                 let (fill, ink) = self.c.wash(Tone::Info);
@@ -96,6 +100,7 @@ impl Pen<'_, '_> {
                     .draw_label(inner, Align2::CENTER_CENTER, code, font, ink);
                 place.height()
             }
+
             PageBlock::Tape(text) => self.show_tape(area, text),
             PageBlock::Columns(all) => {
                 let places = columns(area, all.len(), SPACE_XL * 2.0);
@@ -157,10 +162,12 @@ impl Pen<'_, '_> {
             .collect();
         let label_height = labels.iter().map(|g| g.size().y).fold(0.0, f32::max);
         let height = label_height + VALUE_HEIGHT + 2.0 * SPACE_M;
+
         for (place, figure, label) in izip!(places, figures, labels) {
             let (fill, ink) = self.c.wash(figure.tone);
             let card = top_strip(*place, height);
             self.c.draw_frame(card, fill, self.c.palette.divider, 1.0);
+
             let inner = card.shrink2(vec2(SPACE_L, SPACE_M));
             self.paint(inner, label, ink);
             let fitting = width / self.text_width(&figure.value, &theme::bold_font(100.0)) * 98.0;
@@ -169,6 +176,7 @@ impl Pen<'_, '_> {
             self.c
                 .draw_paragraph(place, Align2::LEFT_CENTER, &figure.value, font, ink, 2);
         }
+
         height
     }
 
@@ -181,6 +189,7 @@ impl Pen<'_, '_> {
                 self.c.fill_rect(rule, 0.0, self.c.palette.divider);
                 used += 2.0 * SPACE_S + 1.0;
             }
+
             let label_width = self.text_width(&fact.label, &theme::text(size));
             let room = area.width() - label_width.min(area.width() * 0.45) - SPACE_L;
             let value = self.layout(&fact.value, &theme::bold_font(size), room, Align::Max);
@@ -208,12 +217,15 @@ impl Pen<'_, '_> {
             (label.size().y + detail_height, label, detail)
         });
         let texts: Vec<_> = texts.collect();
+
         let heights = texts.iter().map(|(height, ..)| height + 2.0 * SPACE_L);
         let height = heights.fold(TILE_HEIGHT_MIN, f32::max);
+
         for (place, tile, (text_height, label, detail)) in izip!(places, tiles, texts) {
             let rect = top_strip(*place, height);
             let ink = self.button_frame(rect, tile);
             let is_plain = ink == self.c.palette.text;
+
             if let Some(icon) = tile.icon {
                 let center = pos2(
                     rect.left() + SPACE_L + TILE_ICON_SIZE / 2.0,
@@ -223,6 +235,7 @@ impl Pen<'_, '_> {
                 self.c
                     .draw_icon(Rect::from_pos(center), icon, TILE_ICON_SIZE, color);
             }
+
             let at = rect.min + vec2(indent(tile), (height - text_height) / 2.0);
             let label_place = Rect::from_min_size(at, label.size());
             self.c.paint_galley(label_place, label, ink);
@@ -233,6 +246,7 @@ impl Pen<'_, '_> {
                 color,
             );
         }
+
         height
     }
 

@@ -24,9 +24,11 @@ impl Pen<'_, '_> {
                 label_height = label_height.max(if height > 0.0 { height + 6.0 } else { 0.0 });
             }
         }
+
         let mut height: f32 = 0.0;
         for (place, field) in places.iter().zip(fields) {
             let mut used = label_height + self.show_control(below(*place, label_height), field);
+
             let (note, tone) = match self.open.error(&field.id) {
                 Some(error) => (error, Tone::Error),
                 None => (field.hint.as_str(), Tone::Muted),
@@ -35,6 +37,7 @@ impl Pen<'_, '_> {
                 let font = theme::small_text();
                 used += SPACE_XS + self.write(below(*place, used + SPACE_XS), note, &font, tone);
             }
+
             self.track_focus(&field.id, top_strip(*place, used));
             height = height.max(used);
         }
@@ -63,6 +66,7 @@ impl Pen<'_, '_> {
         } else {
             &field.label
         };
+
         let label = self.layout(text, &font, words.width().max(1.0), Align::Min);
         let rect = top_strip(
             area,
@@ -70,6 +74,7 @@ impl Pen<'_, '_> {
         );
         let info = WidgetInfo::selected(Role::CheckBox, true, is_on, &field.label);
         self.touch_target(rect, &field.id, &info);
+
         let p = self.c.palette;
         let switch = Align2::LEFT_CENTER.align_size_within_rect(SWITCH_SIZE, rect);
         let radius = SWITCH_SIZE.y / 2.0;
@@ -81,6 +86,7 @@ impl Pen<'_, '_> {
         let painter = self.c.ui.painter();
         painter.rect(switch, radius, fill, (1.5, edge), egui::StrokeKind::Inside);
         painter.circle_filled(pos2(x, switch.center().y), radius - 5.0, knob);
+
         let place = Align2::LEFT_CENTER
             .align_size_within_rect(label.size(), top_strip(words, rect.height()));
         self.c.paint_galley(place, label, p.text);
@@ -93,15 +99,18 @@ impl Pen<'_, '_> {
         // The numbers choose an option from the keyboard.
         let has_numbers =
             self.track_focus(&field.id, top_strip(area, CONTROL_HEIGHT)) && !self.c.model.by_touch;
+
         let width = |option: &FieldOption| {
             (self.text_width(&option.label, &font) + 3.0 * SPACE_L).max(72.0)
         };
         let (places, height) = flow(area, options.iter().map(width));
+
         let current = match self.open.typed_option(field) {
             Some(option) if has_numbers => &option.value,
             _ => self.open.values().raw(&field.id),
         };
         let chosen = options.iter().position(|option| option.value == current);
+
         for (i, (place, option)) in places.into_iter().zip(options).enumerate() {
             let is_chosen = chosen == Some(i);
             let info = WidgetInfo::selected(Role::RadioButton, true, is_chosen, &option.label);
@@ -111,6 +120,7 @@ impl Pen<'_, '_> {
                 let value = option.value.clone();
                 self.emit(SheetInput::Choose { field, value });
             }
+
             let kind = ButtonKind::Selected.when(is_chosen);
             let ink = self
                 .c
@@ -122,12 +132,14 @@ impl Pen<'_, '_> {
                     .draw_shortcut_hint(place, &(i + 1).to_string(), ink)
                     .left();
             }
+
             self.c
                 .draw_decorative_text(inner, Align2::CENTER_CENTER, &option.label, &font, ink, 2);
             if i == chosen.unwrap_or(0) {
                 self.ring(&field.id, place);
             }
         }
+
         height
     }
 
@@ -140,10 +152,12 @@ impl Pen<'_, '_> {
         } else {
             Role::ComboBox
         };
+
         let mut info = WidgetInfo::labeled(role, true, &field.label);
         info.current_text_value = Some(value.clone());
         let response = self.target(rect, (&field.id, ""), &info);
         let is_focused = self.track_focus(&field.id, rect);
+
         let p = self.c.palette;
         let (edge, width) = match (self.open.error(&field.id), is_focused) {
             (Some(_), _) => (p.error_text, theme::FOCUS_RING_WIDTH),
@@ -152,6 +166,7 @@ impl Pen<'_, '_> {
         };
         self.c.draw_frame(rect, p.surface, edge, width);
         let inner = self.show_adornments(pad_sides(rect, SPACE_M), field);
+
         let is_number = field.kind.is_numeric();
         let align = if is_number {
             Align2::RIGHT_CENTER
@@ -170,6 +185,7 @@ impl Pen<'_, '_> {
             self.c
                 .draw_decorative_text(place, align, text, &font, p.text_muted, 1);
         }
+
         let pointer = if response.clicked() {
             response.interact_pointer_pos()
         } else {
@@ -194,11 +210,13 @@ impl Pen<'_, '_> {
             self.c.draw_icon(place, Icon::Search, ICON_SIZE, color);
             inner.min.x = place.right() + SPACE_S;
         }
+
         if matches!(field.kind, SheetFieldKind::List(_)) {
             let place = inner.with_min_x(inner.right() - ICON_SIZE);
             self.c.draw_icon(place, Icon::ChevronDown, ICON_SIZE, color);
             inner.max.x = place.left() - SPACE_S;
         }
+
         if !field.suffix.is_empty() {
             let font = theme::body_text();
             let at = self.c.draw_decorative_text(
@@ -211,6 +229,7 @@ impl Pen<'_, '_> {
             );
             inner.max.x = at.left() - SPACE_S;
         }
+
         inner
     }
 
@@ -231,6 +250,7 @@ impl Pen<'_, '_> {
             f32::INFINITY,
             Align::Min,
         );
+
         let length = value.chars().count();
         let caret_x = |index: usize| galley.pos_from_cursor(CCursor::new(index)).left();
         // A number is edited at its end, because its formatting adds characters.
@@ -238,6 +258,7 @@ impl Pen<'_, '_> {
             Some(caret) if align != Align2::RIGHT_CENTER => caret.min(length),
             _ => length,
         };
+
         let mut place = align.align_size_within_rect(galley.size(), rect);
         if place.width() > rect.width() {
             let hidden = if is_editing {
@@ -247,6 +268,7 @@ impl Pen<'_, '_> {
             };
             place = place.translate(vec2(rect.left() - place.left() - hidden.max(0.0), 0.0));
         }
+
         let clip = self.c.ui.clip_rect();
         self.c.ui.set_clip_rect(clip.intersect(rect.expand(2.0)));
         if is_editing && self.open.state.caret.is_none() && length > 0 {
@@ -265,6 +287,7 @@ impl Pen<'_, '_> {
             }
         }
         self.c.ui.set_clip_rect(clip);
+
         let x = pointer?.x - place.left();
         (0..=length).min_by_key(|index| (caret_x(*index) - x).abs() as u32)
     }

@@ -37,6 +37,7 @@ impl Pen<'_, '_> {
                 0.0
             };
         }
+
         let has_chevrons = table.rows.iter().any(|row| row.id.is_some());
         let chevron = if has_chevrons {
             SPACE_XL + SPACE_XS
@@ -44,6 +45,7 @@ impl Pen<'_, '_> {
             0.0
         };
         let spans = spans(area.with_max_x(area.right() - chevron), table);
+
         let font = theme::bold_font(theme::FONT_SIZE_SMALL);
         let mut used: f32 = 0.0;
         for (span, column) in spans.iter().zip(&table.columns) {
@@ -53,6 +55,7 @@ impl Pen<'_, '_> {
         if used > 0.0 {
             used += SPACE_S;
         }
+
         for row in &table.rows {
             if used > 0.0 {
                 let color = self.c.palette.divider;
@@ -62,6 +65,7 @@ impl Pen<'_, '_> {
             }
             used += self.show_row(below(area, used), &spans, row);
         }
+
         used
     }
 
@@ -84,6 +88,7 @@ impl Pen<'_, '_> {
             }
             TableCell::Button(_) => Vec::new(),
         };
+
         let parts = parts.iter().filter(|(text, _)| !text.is_empty());
         let width = span.right - span.left;
         parts
@@ -102,6 +107,7 @@ impl Pen<'_, '_> {
             (height, padding, texts, span, cell)
         });
         let cells: Vec<_> = cells.collect();
+
         let least = if row.id.is_some() {
             CONTROL_HEIGHT
         } else {
@@ -111,6 +117,7 @@ impl Pen<'_, '_> {
             .iter()
             .map(|(height, padding, ..)| height + 2.0 * padding);
         let rect = top_strip(area, heights.fold(least, f32::max));
+
         self.show_row_background(rect.expand2(vec2(SPACE_M - 2.0, 0.0)), row);
         for (height, _, texts, span, cell) in cells {
             let mut place = below(span.within(rect), (rect.height() - height) / 2.0);
@@ -127,11 +134,13 @@ impl Pen<'_, '_> {
                     Tone::Normal
                 }
             };
+
             for galley in texts {
                 place = below(place, self.paint(place, galley, self.ink(tone)));
                 tone = Tone::Muted;
             }
         }
+
         rect.height()
     }
 
@@ -141,6 +150,7 @@ impl Pen<'_, '_> {
             self.c
                 .draw_frame(rect, p.accent_bg, p.accent, p.border_width);
         }
+
         let Some(id) = &row.id else {
             return;
         };
@@ -148,6 +158,7 @@ impl Pen<'_, '_> {
         if self.touch_target(rect, id, &info) {
             self.c.fill_rounded(rect, p.pressed);
         }
+
         let chevron = rect.with_min_x(rect.right() - SPACE_XL - SPACE_M);
         self.c.draw_icon(
             chevron,
@@ -162,6 +173,7 @@ impl Pen<'_, '_> {
 fn spans(area: Rect, table: &PageTable) -> Vec<Span> {
     let total: f32 = table.columns.iter().map(|column| column.weight).sum();
     let room = area.width() - SPACE_L * table.columns.len().saturating_sub(1) as f32;
+
     let mut left = area.left();
     let spans = table.columns.iter().map(|column| {
         let span = Span {
