@@ -7,7 +7,7 @@ use lucide_icons::Icon;
 use model::{Command, Receipt, ReceiptCode, ReturnCommand};
 
 use super::form::{FormSheet, SUBMIT, Submission, reason_field};
-use crate::commands::Key;
+use crate::commands::{Action, Key};
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
     SheetField, TableCell, TableRow, Tone,
@@ -119,7 +119,9 @@ impl ReceiptsSheet {
             button("void", "action-void-receipt")
                 .icon(Icon::Ban)
                 .enabled(is_live),
-            button("email", "action-email").icon(Icon::Mail),
+            button("email", "action-email")
+                .icon(Icon::Mail)
+                .enabled(selected.is_some() && model.is_offered(Action::Email)),
             button("gift", "action-gift-receipt").icon(Icon::Gift),
             button("print", "receipts-print")
                 .icon(Icon::Printer)

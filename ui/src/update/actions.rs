@@ -32,7 +32,7 @@ use crate::sheets::registers::RegistersSheet;
 use crate::sheets::stock::StockSheet;
 use crate::sheets::wifi::WifiSheet;
 use crate::sheets::{customers, receipts, register_forms};
-use crate::state::{ColorScheme, Job, Model, TextScale};
+use crate::state::{ColorScheme, Job, Model, NoticeKind, TextScale};
 
 const GTIN_DIGITS_MAX: usize = 14;
 
@@ -97,6 +97,11 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Drawer => toggle_menu(model, Menu::Drawer),
         Action::Print => print(model, ReceiptVariant::Receipt),
         Action::GiftReceipt => print(model, ReceiptVariant::GiftReceipt),
+        Action::Email if !model.is_offered(action) => model.alert(
+            NoticeKind::Refused,
+            i18n::mail::NO_SERVER.localize(model.locale()),
+            "",
+        ),
         Action::Email => open_receipt_form(model, receipts::email_form),
         Action::Approvals => super::approvals::show_next_request(model),
         Action::Employees => open_with_access(model, action, EmployeesSheet::default()),

@@ -180,7 +180,9 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
     match result {
         Ok(output) => {
             model.lane_down = None;
-            model.answered = None;
+            model
+                .answered
+                .take_if(|(prompt, _)| prompt.input_seq == sent.input_seq);
             model
                 .notice
                 .take_if(|notice| notice.input_seq < sent.input_seq);

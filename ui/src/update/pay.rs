@@ -15,7 +15,7 @@ use crate::commands::Action;
 use crate::message::{Sound, VoidTarget};
 use crate::numbers::suggested_cash_amounts;
 use crate::payment::{CardFailure, PaymentAttempt, PaymentPanel, PaymentWarning};
-use crate::pending::Check;
+use crate::pending::{Check, may_be_code};
 use crate::state::{Job, Model, NoticeKind};
 
 /// The input line holds text that is not an amount. The cashier has been told.
@@ -97,12 +97,16 @@ pub(super) fn request(
     amount: Option<String>,
     typed: &str,
 ) {
-    let Some(sale) = can_pay(model, amount.is_some())
-        .then(|| model.shown_sale())
-        .flatten()
-    else {
+    if !can_pay(model, amount.is_some()) {
+        if may_be_code(typed) {
+            model.queue(Job::Unused(typed.trim().to_owned()));
+        }
+        return;
+    }
+    let Some(sale) = model.shown_sale() else {
         return;
     };
+
     let attempt = PaymentAttempt { with, amount, sale };
     let money = attempt.money();
 

@@ -213,7 +213,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         model.close_panels();
         model.staff.reset_choice();
         model.notice = None;
-        model.prompt.take_if(|prompt| !prompt.command.may_wait());
+        super::values::abandon_question(model);
         model.pending_approval = None;
         connection::drop_jobs(model, connection::may_wait);
         // The manager's sheets must not reappear for the cashier.

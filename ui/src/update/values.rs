@@ -319,3 +319,16 @@ pub(super) fn reject(model: &mut Model, sells_item: bool) {
         model.queue_at_front(scan_command(code), model.input_seq);
     }
 }
+
+/// Closes a question whose command cannot wait, because the register has locked. Its digits may still be an item's code.
+pub(super) fn abandon_question(model: &mut Model) {
+    let Some(prompt) = model.prompt.take_if(|prompt| !prompt.command.may_wait()) else {
+        return;
+    };
+
+    if let MissingInput::Confirmation(check) = prompt.missing
+        && let Some((code, _)) = check.item
+    {
+        model.queue(Job::Unused(code));
+    }
+}

@@ -264,6 +264,11 @@ fn show_buttons(
         &[Action::Email, Action::VoidReceipt]
     };
 
+    let actions = actions
+        .iter()
+        .filter(|action| c.model.is_offered(**action))
+        .collect_vec();
+
     for (place, &action) in places.into_iter().tail(actions.len()).zip(actions) {
         let row = command_info(action);
         let mut button = c.labeled(row.label_id).kind(kind).size(18.0);

@@ -254,3 +254,8 @@ fn the_lock_waits_for_no_answer() {
         checkout.then("1234 <Enter>", "Prompt");
     }
 }
+
+#[test]
+fn a_prompt_returns_after_a_question_that_outlasted_the_lock() {
+    as_cashier("{10017} <Enter> 4225 <Enter> !Lock 1234 <Enter>").then("<Esc>", "Serial: Kettle");
+}

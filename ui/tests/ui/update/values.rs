@@ -18,7 +18,8 @@ fn enter_and_the_scanner_commit_no_value_on_any_screen() {
     for (name, steps) in all_scenes() {
         for input in inputs {
             let mut checkout = open_scene(0, Language::English, &steps);
-            if input == GIFT_CARD && !name.starts_with("setup") {
+            // Only a store of its own that has been set up can import a balance.
+            if input == GIFT_CARD && !steps.starts_with("@setup") && !steps.starts_with("@chain") {
                 checkout.run_script("@gift-balance");
             }
             checkout.lane().executed.clear();
@@ -353,8 +354,11 @@ fn a_code_whose_key_is_dropped_or_refused_is_listed() {
         "@hold {10002} <Enter> 4225 <F12> @later @release",
         "@hold {10002} <Enter> 4225 <F11> @down @release",
         "@hold 77000071 <Enter> 4225 <F12> @release",
+        "<Shift+F12> 4225 <F11>",
+        "@down 4225 <F12> @show",
+        "4225 <F12> @locked 1234 <Enter>",
     ] {
         as_cashier(SALE).then(script, "not sold: 4225");
-        as_cashier(SALE).check_texts(&script.replace("4225", "2000"), &["!not sold: 2000"]);
+        as_cashier(SALE).check_texts(&script.replace("4225", "1100"), &["!not sold: 1100"]);
     }
 }
