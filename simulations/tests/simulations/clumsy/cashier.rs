@@ -441,11 +441,19 @@ impl Cashier {
                 if title == "Gift card"
                     && let Some(((kind, cents), due)) = &mut world.offer
                     && kind == "gift-card"
+                    && !has_line("MISTAKE")
                     && model.sheet().unwrap().values().text("amount").is_empty() =>
             {
                 *due = model.balance_due().unwrap().minor();
                 *cents = world.gift_cards.last().unwrap().1.min(*due);
                 self.press("", Some(Action::Commit), "Take").await;
+            }
+            Screen::Question(_)
+                if model
+                    .sheet_page()
+                    .is_some_and(|page| page.find("discard").is_some()) =>
+            {
+                self.press("", None, "Discard").await
             }
             Screen::Doubt(true) if awaited("AVOCADO").is_some() => {
                 self.press("", None, "Add avocado").await
