@@ -1117,7 +1117,7 @@ refusal-refused-scans = { $count ->
        *[other] { $count } Scans wurden nicht erfasst.
     }
     .hint = Jeden verkaufen oder verwerfen, dann kassieren.
-refusal-no-refused-scan = Dieser Hinweis wurde schon verworfen.
+refusal-no-refused-scan = Es gibt keinen Scan zum Verwerfen.
     .hint = Mit dem Verkauf fortfahren.
 refusal-other-sale = Diese Zahlung galt einem Verkauf, der hier nicht mehr offen ist.
     .hint = Es wurde keine Zahlung gebucht.

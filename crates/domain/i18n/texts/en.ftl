@@ -1148,7 +1148,7 @@ refusal-refused-scans = { $count ->
        *[other] { $count } scans were not added to the sale.
     }
     .hint = Sell or dismiss each one, then take the payment.
-refusal-no-refused-scan = That alert was already dismissed.
+refusal-no-refused-scan = There is no scan to dismiss.
     .hint = Continue with the sale.
 refusal-other-sale = That payment was for a sale that is no longer open here.
     .hint = No payment was recorded.

@@ -1117,7 +1117,7 @@ refusal-refused-scans = { $count ->
        *[other] { $count } lecturas no se añadieron a la venta.
     }
     .hint = Venda o descarte cada una y después cobre.
-refusal-no-refused-scan = Ese aviso ya se descartó.
+refusal-no-refused-scan = No hay ningún escaneo que descartar.
     .hint = Continúe con la venta.
 refusal-other-sale = Ese pago era de una venta que ya no está abierta aquí.
     .hint = No se registró ningún pago.

@@ -1117,7 +1117,7 @@ refusal-refused-scans = { $count ->
        *[other] { $count } scans n'ont pas été ajoutés à la vente.
     }
     .hint = Vendez ou ignorez chacun d'eux, puis encaissez.
-refusal-no-refused-scan = Cette alerte a déjà été ignorée.
+refusal-no-refused-scan = Il n’y a aucun scan à ignorer.
     .hint = Poursuivez la vente.
 refusal-other-sale = Ce paiement concernait une vente qui n'est plus ouverte ici.
     .hint = Aucun paiement n'a été enregistré.
