@@ -199,6 +199,7 @@ impl TestLane {
         let store = self.store();
         store.switch_on(1);
         store.attach_terminal(Some(store.terminal.clone()));
+        store.start_back_office(false);
         store.wait_for_recovery();
         self.open = Some((
             store.clone(),
