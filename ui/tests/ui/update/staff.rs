@@ -259,3 +259,10 @@ fn the_lock_waits_for_no_answer() {
 fn a_prompt_returns_after_a_question_that_outlasted_the_lock() {
     as_cashier("{10017} <Enter> 4225 <Enter> !Lock 1234 <Enter>").then("<Esc>", "Serial: Kettle");
 }
+
+#[test]
+fn a_command_that_needs_the_card_terminal_can_be_approved() {
+    as_cashier("{10001} <Enter> <F11> @approved !VoidReceipt [reason=reason-mistake] [submit]")
+        .then("", "PIN of a Supervisor?")
+        .then("201 <Enter> 2222 <Enter> @approved", "receipt 1-000002");
+}

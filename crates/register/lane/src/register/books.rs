@@ -48,8 +48,10 @@ impl BookCache {
         let newest = self.get_or_compile(store.version(), store)?;
 
         let identity = &queries.sources.core.identity;
+        let terminal = queries.sources.devices.terminal.borrow().clone();
         Ok(compute(Context {
             latest_book: &newest,
+            terminal: terminal.as_ref().map(|terminal| terminal.name()),
             lane_name: &identity.lane_name,
             ..Context::new(
                 store,

@@ -273,9 +273,7 @@ fn with_context<T>(
     compute: impl FnOnce(Context<'_>) -> T,
 ) -> Result<T, TableError> {
     books.with_context(register, &snapshot.queries, snapshot.now, |context| {
-        let terminal = parts.sources.devices.terminal.borrow().clone();
         compute(Context {
-            terminal: terminal.as_ref().map(|terminal| terminal.name()),
             keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
             pin_matches: parts.pin_check.as_ref(),
             ..context
