@@ -103,9 +103,8 @@ impl Model {
     pub fn unapplied_input_id(&self) -> Option<&'static str> {
         match self.panels.last() {
             _ if self.prompt.is_some() || self.sheet().is_some() => Some("not-answered"),
-            Some(Panel::Payment(
-                PaymentPanel::Standalone { .. } | PaymentPanel::Confirm { .. },
-            )) => Some("not-answered"),
+            _ if self.standalone_request().is_some() => Some("not-answered"),
+            Some(Panel::Payment(PaymentPanel::Confirm { .. })) => Some("not-answered"),
             Some(Panel::Variants(grid)) if grid.purpose == ItemPurpose::Sell => {
                 Some("not-answered")
             }

@@ -84,11 +84,6 @@ impl PaymentAttempt {
         )
     }
 
-    /// Whether the attempt records a transaction on the standalone terminal.
-    pub fn is_standalone(&self) -> bool {
-        self.with == Some(PaymentMethod::StandaloneCard)
-    }
-
     pub fn is_card(&self) -> bool {
         matches!(self.with, Some(PaymentMethod::Card { .. }))
     }
@@ -203,8 +198,7 @@ pub enum PaymentPanel {
         warning: PaymentWarning,
         attempt: PaymentAttempt,
     },
-    /// Asks for the outcome on the standalone card terminal.
-    Standalone { attempt: PaymentAttempt },
+
     /// The card terminal has not taken or refunded `amount`.
     Failed {
         failure: CardFailure,
@@ -218,9 +212,7 @@ impl PaymentPanel {
     pub fn placeholder_id(&self) -> &'static str {
         match self {
             PaymentPanel::Methods { .. } => "prompt-number",
-            PaymentPanel::Confirm { .. } | PaymentPanel::Standalone { .. } => {
-                "prompt-choose-answer"
-            }
+            PaymentPanel::Confirm { .. } => "prompt-choose-answer",
             PaymentPanel::Failed { .. } => "payment-choose-method",
         }
     }
@@ -254,6 +246,17 @@ impl Model {
     /// Returns the open sale's refused scans, oldest first.
     pub fn refused_scans(&self) -> &[RefusedScan] {
         self.cart().map_or(&[], |cart| &cart.refused_scans)
+    }
+
+    /// Returns the amount to enter on the standalone terminal, until the cashier reports the outcome. It is negative
+    /// for a refund.
+    pub fn standalone_request(&self) -> Option<Money> {
+        self.cart()?.standalone_request
+    }
+
+    /// Returns whether the sale is frozen until a card terminal of either kind has answered.
+    pub fn awaits_terminal(&self) -> bool {
+        self.pending_card_request().is_some() || self.standalone_request().is_some()
     }
 
     /// Returns the cart and the balance that are on screen.

@@ -638,7 +638,7 @@ impl Model {
             .in_flight
             .iter()
             .any(|sent| matches!(sent.command, Command::Tender(_)))
-            || self.pending_card_request().is_some();
+            || self.awaits_terminal();
         let codes = self.unrecorded_codes().into_iter();
         let codes = Vec::from_iter(codes.map(|code| self.shown_code(code))).join(", ");
 

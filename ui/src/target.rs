@@ -64,7 +64,7 @@ impl Model {
                 | MissingInput::Confirmation(_) => InputTarget::Answer,
             },
             // The card may have been charged already, so the sale must not change.
-            (.., Some(Panel::Payment(PaymentPanel::Standalone { .. }))) => InputTarget::Answer,
+            (.., None) if self.standalone_request().is_some() => InputTarget::Answer,
             (.., Some(Panel::Payment(PaymentPanel::Failed { .. }))) | (ScreenState::Paying, ..) => {
                 InputTarget::Value(ValueKind::Tender)
             }

@@ -128,8 +128,12 @@ impl Model {
             | Message::AcceptTakeover
             | Message::ConfirmStartingCash => true,
             Message::Do(Action::Total) => self.typed_amount().is_some(),
-            // This drops the item that the prompt is about.
-            Message::Do(Action::Back) => self.prompt.is_some() && self.entry.is_empty(),
+            // This drops the item that a prompt is about, or a payment that may have been made.
+            Message::Do(Action::Back) => {
+                (self.prompt.is_some() || self.standalone_request().is_some())
+                    && self.entry.is_empty()
+            }
+            Message::Do(Action::CancelCard) => self.standalone_request().is_some(),
             Message::Do(action) => matches!(
                 action,
                 Action::ExactCash | Action::Card | Action::Commit | Action::Yes

@@ -34,12 +34,12 @@ pub(crate) use sheets::open_sheet;
 pub(crate) mod takeover;
 
 use api::{LaneProblem, Query, RequestId};
-use model::{Command, ItemCommand, Refusal, SessionCommand, TenderCommand};
+use model::{Command, ItemCommand, PaymentMethod, Refusal, SessionCommand, TenderCommand};
 
 use crate::commands::{Action, ScreenState, command_info};
 use crate::message::{Effect, Message, Sound};
 use crate::panel::{ListPanel, Panel};
-use crate::payment::PaymentPanel;
+
 use crate::pending::{Lookup, may_be_code};
 use crate::state::{
     InFlightCommand, Job, KeyboardLayer, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob,
@@ -216,7 +216,7 @@ fn is_lock(job: &Job) -> bool {
 fn can_run_next_job(model: &mut Model) -> bool {
     // The lock does not wait for an answer, because the cashier may have walked away.
     let lock = model.jobs().position(is_lock);
-    if model.prompt.is_some()
+    if (model.prompt.is_some() || model.awaits_terminal())
         && let Some(lock) = lock.and_then(|place| model.outbox.remove(place))
     {
         model.outbox.push_front(lock);
@@ -277,10 +277,7 @@ fn run_next_job(model: &mut Model) {
 /// payment. A key must not overtake a lookup, which may yet add the item or open the receipt that it is meant for.
 fn must_wait(model: &Model, job: &Job) -> bool {
     match job {
-        Job::Send(command) if sells_item(command) => {
-            model.pending_card_request().is_some()
-                || matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }))
-        }
+        Job::Send(command) if sells_item(command) => model.awaits_terminal(),
         Job::Send(command) if command.may_wait() || ends_card_payment(command) => false,
         Job::Send(Command::Session(_)) => false,
         _ => !model.lookups.is_empty() || model.awaited_reply.is_some(),
@@ -291,7 +288,14 @@ fn must_wait(model: &Model, job: &Job) -> bool {
 fn ends_card_payment(command: &Command) -> bool {
     matches!(
         without_approval(command),
-        Command::Tender(TenderCommand::CancelCard | TenderCommand::DeferCard { .. })
+        Command::Tender(
+            TenderCommand::CancelCard
+                | TenderCommand::DeferCard { .. }
+                | TenderCommand::Tender {
+                    with: PaymentMethod::StandaloneCard,
+                    ..
+                }
+        )
     )
 }
 
@@ -469,7 +473,11 @@ fn handle_action(model: &mut Model, action: Action) {
 
     let waits = match action {
         Action::Submit => is_typed_ahead(model),
-        Action::Commit => model.prompt.is_none() && model.panels.is_empty(),
+        Action::Commit => {
+            model.prompt.is_none()
+                && model.panels.is_empty()
+                && model.standalone_request().is_none()
+        }
         Action::Returns => model.awaited_reply.is_some() || model.in_flight.is_some(),
         _ => actions::must_be_queued(action),
     };

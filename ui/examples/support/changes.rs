@@ -71,6 +71,10 @@ impl TestLane {
                 store.shut_down(2);
                 self.restart();
             }
+            "@restart" => {
+                store.cut_power(1);
+                self.restart();
+            }
             "@next-morning" => {
                 store.shut_down(1);
                 store.advance_clock(1, Duration::from_hours(22));
@@ -198,7 +202,9 @@ impl TestLane {
     fn restart(&mut self) {
         let store = self.store();
         store.switch_on(1);
-        store.attach_terminal(Some(store.terminal.clone()));
+        if !self.settings.standalone_terminal {
+            store.attach_terminal(Some(store.terminal.clone()));
+        }
         store.start_back_office(false);
         store.wait_for_recovery();
         self.open = Some((

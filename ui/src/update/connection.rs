@@ -4,12 +4,11 @@
 //! the lane is back, the customer may have paid at another register or left.
 
 use catalog::Employee;
-use model::Command;
 
 use crate::commands::ScreenState;
 use crate::input::{Input, is_label};
 use crate::message::Sound;
-use crate::payment::PaymentAttempt;
+
 use crate::state::{InFlightCommand, Job, Model, NoticeKind, OUTBOX_JOBS_MAX};
 
 /// The longest time that a payment may wait for the response to an earlier command, in milliseconds.
@@ -28,33 +27,6 @@ pub(super) fn report_not_accepted(model: &mut Model) {
     model.hold_notice();
     let message = model.localize("register-down-refused");
     model.alert(NoticeKind::Failed, message, "");
-}
-
-/// Reports a payment that cannot be sent because the lane is down.
-pub(super) fn report_payment_not_accepted(model: &mut Model, attempt: PaymentAttempt) {
-    if !report_unrecorded_card(model, &attempt.into_command()) {
-        report_not_accepted(model);
-    }
-}
-
-/// Tells the cashier not to run the card again if `command`, which the lane failed to execute, records a
-/// transaction on the standalone terminal. Returns whether it does.
-pub(super) fn report_unrecorded_card(model: &mut Model, command: &Command) -> bool {
-    let attempt = PaymentAttempt::from_command(command).filter(PaymentAttempt::is_standalone);
-    let Some(attempt) = attempt else {
-        return false;
-    };
-    let id = if attempt.sale.due.is_negative() {
-        "standalone-refund-unrecorded"
-    } else {
-        "standalone-charge-unrecorded"
-    };
-    let message = t!(model, id, amount = attempt.money());
-    let hint = model.localize("standalone-unrecorded-hint");
-    // Outlast the scans that are still queued, which would otherwise clear the notice.
-    model.input_seq += 1;
-    model.alert(NoticeKind::Failed, &message, hint);
-    true
 }
 
 /// Keeps a line that was entered before the lane has started. Only the first view shows whether it may be a PIN
@@ -115,12 +87,12 @@ pub(super) fn drop_overdue_payments(model: &mut Model, sent: &InFlightCommand) {
 
 /// Drops the jobs that `keep` rejects, and tells the cashier.
 pub(super) fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
-    let mut dropped = Vec::new();
+    let mut has_dropped = false;
     model.outbox.retain_mut(|queued| {
         if keep(&queued.job) {
             return true;
         }
-        dropped.push(queued.job.clone());
+        has_dropped = true;
 
         let Some(code) = queued.possible_code() else {
             return false;
@@ -130,10 +102,7 @@ pub(super) fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
         true
     });
 
-    let has_card = dropped
-        .iter()
-        .any(|job| matches!(job, Job::Send(command) if report_unrecorded_card(model, command)));
-    if !has_card && !dropped.is_empty() {
+    if has_dropped {
         report_dropped(model);
     }
 }

@@ -212,7 +212,6 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
             model.play_sound(Sound::Stop);
             let hint = model.localize("stop-hint");
             model.notify(NoticeKind::Failed, &message, hint);
-            connection::report_unrecorded_card(model, &sent.command);
         }
         Err(LaneProblem::Unavailable { message } | LaneProblem::Internal { message }) => {
             handle_unavailable(model, sent, message)
@@ -249,6 +248,7 @@ fn handle_event(model: &mut Model, event: &Event) {
             model.last_changed_line.take_if(|fresh| *fresh == *line);
         }
 
+        Event::Cart(CartEvent::StandaloneCanceled { .. }) => model.paying = false,
         Event::Sale(SaleEvent::CartVoided { .. } | SaleEvent::Suspended { .. }) => {
             model.paying = false;
             model.pending_approval = None;
@@ -636,7 +636,7 @@ fn handle_unavailable(model: &mut Model, sent: InFlightCommand, message: String)
     connection::drop_jobs(model, connection::may_wait);
     if sent.command.may_wait() {
         model.queue_at_front(sent.command, sent.input_seq);
-    } else if !connection::report_unrecorded_card(model, &sent.command) {
+    } else {
         let hint = model.localize("notice-not-done-hint");
         model.notify(NoticeKind::Failed, &message, hint);
     }

@@ -140,9 +140,9 @@ pub(super) fn proceed(
     confirmed: Option<PaymentWarning>,
 ) {
     if connection::is_down(model) {
-        return connection::report_payment_not_accepted(model, attempt);
+        return connection::report_not_accepted(model);
     }
-    if !attempt.is_standalone() && has_unsettled_scans(model) {
+    if has_unsettled_scans(model) {
         return payment_panels::close(model);
     }
 
@@ -164,17 +164,28 @@ pub(super) fn proceed(
     }
 
     model.close_panels();
-    // The card is already charged, so record it before the scans that were waiting for the answer.
-    if attempt.is_standalone() {
-        model.input_seq += 1;
-        return model.queue_at_front(attempt.into_command(), model.input_seq);
-    }
 
     if attempt.is_card() {
         model.paying |= model.lane_refusal(Action::Card).is_none();
         model.payment.is_card_canceled = false;
     }
     model.send(attempt.into_command());
+}
+
+/// Records the payment that the standalone terminal has approved, ahead of the scans that wait for it.
+pub(super) fn approve_standalone(model: &mut Model) {
+    let is_answered = model
+        .in_flight
+        .iter()
+        .any(|sent| super::ends_card_payment(&sent.command));
+    if model.standalone_request().is_some() && !is_answered {
+        let with = PaymentMethod::StandaloneCard;
+        model.send(TenderCommand::Tender {
+            with,
+            amount: None,
+            expect: model.shown_sale(),
+        });
+    }
 }
 
 fn show_warning(model: &mut Model, warning: PaymentWarning, attempt: PaymentAttempt) {
@@ -190,7 +201,7 @@ pub(super) fn accept_warning(model: &mut Model) {
         return;
     };
     if connection::is_down(model) {
-        return connection::report_payment_not_accepted(model, attempt);
+        return connection::report_not_accepted(model);
     }
 
     if warning == PaymentWarning::UnfinishedChange {
@@ -205,15 +216,6 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
         return false;
     };
     match refusal {
-        Refusal::NotExecuted => return connection::report_unrecorded_card(model, command),
-        Refusal::UseStandaloneTerminal { amount } => {
-            attempt.with = Some(PaymentMethod::StandaloneCard);
-            attempt.amount = Some(amount.abs().to_string());
-            model.notice = None;
-            payment_panels::show(model, PaymentPanel::Standalone { attempt });
-            return true;
-        }
-
         Refusal::TotalChanged { due } => {
             attempt.sale.version = model.cart().map(|cart| cart.version);
             attempt.sale.due = *due;
@@ -293,11 +295,7 @@ pub(super) fn handle_view(model: &mut Model) {
             warning: PaymentWarning::UnfinishedChange,
             attempt,
         }) => model.pending_approval.is_none() || model.shown_sale() != Some(attempt.sale),
-        Some(
-            PaymentPanel::Confirm { .. }
-            | PaymentPanel::Standalone { .. }
-            | PaymentPanel::Failed { .. },
-        ) => model.cart().is_none(),
+        Some(PaymentPanel::Confirm { .. } | PaymentPanel::Failed { .. }) => model.cart().is_none(),
         _ => false,
     };
     if is_stale {
@@ -323,7 +321,7 @@ pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
 /// Leaves the payment screen and returns to the sale. If the sale has tenders, the cashier must void them
 /// first.
 pub(super) fn go_back(model: &mut Model) {
-    if model.pending_card_request().is_some() {
+    if model.awaits_terminal() {
         return model.send(TenderCommand::CancelCard);
     }
     if model.has_tenders() {

@@ -1,11 +1,11 @@
-//! Handles the panels of a payment: the other payment methods, warnings and the standalone card terminal.
+//! Handles the panels of a payment: the other payment methods, and warnings.
 
 use model::PaymentMethod;
 
 use super::{handle_action, pay, tender_form};
 use crate::commands::Action;
 use crate::panel::Panel;
-use crate::payment::{CardFailure, MethodEntry, PaymentPanel};
+use crate::payment::{MethodEntry, PaymentPanel};
 use crate::state::Model;
 
 /// Shows a panel in place of any other payment panel. Text that is being typed or scanned is kept.
@@ -78,22 +78,9 @@ fn choose(model: &mut Model, entry: MethodEntry, amount: Option<String>) {
 
 /// Handles a touch on the panel's entry or button with this index.
 pub(super) fn pick(model: &mut Model, panel: PaymentPanel, place: usize) {
-    match (panel, place) {
-        (PaymentPanel::Methods { entries, amount }, _) => {
-            if let Some(entry) = entries.into_iter().nth(place) {
-                choose(model, entry, amount);
-            }
-        }
-        (PaymentPanel::Standalone { attempt }, 1) => {
-            pay::show_failure(model, CardFailure::Declined, attempt.money(), "")
-        }
-        _ => {}
-    }
-}
-
-/// Records the payment that the standalone terminal has approved.
-pub(super) fn approve_standalone(model: &mut Model) {
-    if let Some(PaymentPanel::Standalone { attempt }) = model.payment_panel().cloned() {
-        pay::proceed(model, attempt, None);
+    if let PaymentPanel::Methods { entries, amount } = panel
+        && let Some(entry) = entries.into_iter().nth(place)
+    {
+        choose(model, entry, amount);
     }
 }

@@ -142,7 +142,7 @@ pub(super) fn commit(model: &mut Model) {
         }
         // A key that was pressed before the terminal was asked cannot report its answer.
         InputTarget::Answer if model.prompt.is_none() && model.insert_at.is_none() => {
-            super::payment_panels::approve_standalone(model)
+            super::pay::approve_standalone(model)
         }
         _ if model.entry.is_empty() => {}
         // There is no value to commit, so the text can only be a code.

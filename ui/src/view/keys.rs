@@ -133,7 +133,7 @@ pub fn input_placeholder(c: &Canvas<'_>) -> String {
         Some(Panel::Menu(_) | Panel::List(_)) => "prompt-number",
         Some(Panel::Payment(panel)) => panel.placeholder_id(),
         _ if c.model.is_stopped() => "state-stop",
-        _ if c.model.pending_card_request().is_some() => "card-busy",
+        _ if c.model.awaits_terminal() => "card-busy",
         _ if c.model.is_paying() && c.model.is_refund() => "payment-amount-optional-refund",
         _ if c.model.has_tenders() => "payment-cash-or-gift-card",
         _ if c.model.is_paying() => "prompt-cash",

@@ -24,7 +24,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, panel: &PaymentPanel) {
             show_methods(c, rect, entries, amount.as_deref())
         }
         PaymentPanel::Confirm { warning, attempt } => show_warning(c, rect, *warning, attempt),
-        PaymentPanel::Standalone { attempt } => show_standalone(c, rect, attempt),
+
         PaymentPanel::Failed {
             failure,
             amount,
@@ -101,33 +101,37 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
     .show(c, rect);
 }
 
-fn show_standalone(c: &mut Canvas<'_>, rect: Rect, attempt: &PaymentAttempt) {
-    let (id, kind, approve) = if attempt.sale.due.is_negative() {
+/// Asks for the outcome on the standalone terminal. `amount` is negative for a refund.
+pub fn show_standalone(c: &mut Canvas<'_>, rect: Rect, amount: Money) {
+    let (id, kind, approve) = if amount.is_negative() {
         ("standalone-refund", BannerKind::Refund, ButtonKind::Refund)
     } else {
         ("standalone-charge", BannerKind::Card, ButtonKind::Confirm)
     };
 
-    let title = t!(c, id, amount = attempt.money());
+    let title = t!(c, id, amount = amount.abs());
     let approved = format!(
         "{} {}",
         c.localize("standalone-approved"),
-        c.format_total(attempt.money())
+        c.format_total(amount.abs())
     );
+    let is_taken_over = c.model.cart().is_some_and(|cart| cart.takeovers > 0);
+    let hint = if is_taken_over {
+        "standalone-taken-over-hint"
+    } else {
+        "standalone-hint"
+    };
 
-    Banner::new(
-        kind,
-        Icon::CreditCard,
-        &title,
-        c.localize("standalone-hint"),
-    )
-    .back(c.labeled("action-back"))
-    .button(c.labeled("standalone-declined").key("2"), Message::Pick(1))
-    .button(
-        Button::new(&approved).key_of(Action::Commit).kind(approve),
-        Message::Do(Action::Commit),
-    )
-    .show(c, rect);
+    Banner::new(kind, Icon::CreditCard, &title, c.localize(hint))
+        .button(
+            c.labeled("standalone-declined").key("Esc"),
+            Message::Do(Action::CancelCard),
+        )
+        .button(
+            Button::new(&approved).key_of(Action::Commit).kind(approve),
+            Message::Do(Action::Commit),
+        )
+        .show(c, rect);
 }
 
 fn show_failure(c: &mut Canvas<'_>, rect: Rect, failure: CardFailure, amount: Money, reason: &str) {

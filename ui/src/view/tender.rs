@@ -17,6 +17,10 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     if let Some(open) = c.model.pending_card_request() {
         return super::payment_panels::show_card_request(c, rect, open);
     }
+    if let Some(amount) = c.model.standalone_request() {
+        return super::payment_panels::show_standalone(c, rect, amount);
+    }
+
     let due = c.model.balance_due().map(|due| c.format_total(due.abs()));
     let label = c.localize(c.model.balance_label_id());
     super::panel::show_title(c, rect, &format!("{label} {}", due.unwrap_or_default()));

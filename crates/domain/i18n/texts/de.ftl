@@ -1127,8 +1127,6 @@ refusal-not-executed = Die letzte Eingabe wurde wegen des Kassenausfalls nicht g
     .hint = Den Verkauf prüfen und bei Bedarf erneut eingeben.
 refusal-tender-not-accepted = In dieser Filiale kann nicht { $tender } bezahlt werden.
     .hint = Eine andere Zahlungsart wählen.
-refusal-use-standalone-terminal = { $amount } am externen Kartenterminal eingeben.
-    .hint = Die Zahlung buchen, sobald das Terminal sie genehmigt.
 
 ## Custom amounts and item editing
 

@@ -1158,8 +1158,6 @@ refusal-not-executed = The last entry was not recorded because the register was 
     .hint = Check the sale, and enter it again if it still applies.
 refusal-tender-not-accepted = This store does not accept payment { $tender }.
     .hint = Use another payment method.
-refusal-use-standalone-terminal = Enter { $amount } on the standalone card terminal.
-    .hint = Record the payment once the terminal approves it.
 
 ## Custom amounts and item editing
 

@@ -1127,8 +1127,6 @@ refusal-not-executed = La última entrada no se registró porque la caja no func
     .hint = Revise la venta y repítala si es necesario.
 refusal-tender-not-accepted = Esta tienda no acepta pagos { $tender }.
     .hint = Use otra forma de pago.
-refusal-use-standalone-terminal = Introduzca { $amount } en el datáfono independiente.
-    .hint = Registre el pago cuando el datáfono lo apruebe.
 
 ## Custom amounts and item editing
 

@@ -1127,8 +1127,6 @@ refusal-not-executed = La dernière saisie n'a pas été enregistrée : la caiss
     .hint = Vérifiez la vente et recommencez si nécessaire.
 refusal-tender-not-accepted = Ce magasin n'accepte pas le paiement { $tender }.
     .hint = Utilisez un autre moyen de paiement.
-refusal-use-standalone-terminal = Saisissez { $amount } sur le TPE autonome.
-    .hint = Enregistrez le paiement dès que le TPE l'accepte.
 
 ## Custom amounts and item editing
 

@@ -299,7 +299,8 @@ by_topic! {
             VoidTender { number: u32 },
             /// Cancels all tenders and goes back to scanning.
             CancelTender,
-            /// Asks the card terminal to cancel its current request, if that is still possible.
+            /// Asks the card terminal to cancel its current request, if that is still possible. For a standalone terminal,
+            /// reports that it has approved nothing.
             CancelCard,
             /// Continues the sale without a card payment whose outcome is unknown, and defers that payment for manual
             /// review.

@@ -361,6 +361,11 @@ by_topic! {
             },
             /// The sale was priced for a specific tender, or for any tender if `tender` is `None`.
             TenderQuoted { cart: CartId, tender: Option<String>, before: Money, due: Money },
+            /// The cashier is to enter this amount on the standalone terminal. It is negative for a refund. The sale is
+            /// frozen until they record the tender or cancel.
+            StandaloneRequested { cart: CartId, amount: Money },
+            /// The standalone terminal has not approved the requested amount.
+            StandaloneCanceled { cart: CartId },
             /// The latest prices and promotions were applied to the open sale.
             Repriced {
                 cart: CartId,
@@ -770,6 +775,8 @@ impl CartEvent {
             | CartEvent::DiscountApplied { cart, .. }
             | CartEvent::DiscountVoided { cart, .. }
             | CartEvent::TenderQuoted { cart, .. }
+            | CartEvent::StandaloneRequested { cart, .. }
+            | CartEvent::StandaloneCanceled { cart }
             | CartEvent::Repriced { cart, .. }
             | CartEvent::DayChanged { cart, .. }
             | CartEvent::LimitsUpdated { cart, .. }

@@ -284,10 +284,7 @@ worded! {
         TotalChanged { due: Money },
         NotExecuted,
         TenderNotAccepted { tender: TenderKind },
-        UseStandaloneTerminal {
-            /// The amount to charge, or to refund if it is negative.
-            amount: Money,
-        },
+
     }
 }
 

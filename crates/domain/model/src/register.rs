@@ -98,6 +98,10 @@ pub struct Cart {
     /// The scans that were neither sold nor dismissed, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refused_scans: Vec<RefusedScan>,
+    /// The amount that the cashier was told to enter on the standalone terminal, until they report the outcome. It is
+    /// negative for a refund.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub standalone_request: Option<Money>,
 }
 
 impl Cart {
@@ -124,6 +128,7 @@ impl Cart {
             reservations: Vec::new(),
             takeovers: 0,
             refused_scans: Vec::new(),
+            standalone_request: None,
             version: 0,
         }
     }

@@ -14,7 +14,7 @@ use crate::cart::open::{editable_cart, open_cart, void_empty_sale};
 use crate::cart::{items, takeover};
 use crate::input::{reject_card_data, reject_invalid_events};
 use crate::operations::{day, stock};
-use crate::payment::{card, prepayments};
+use crate::payment::{card, external, prepayments};
 use crate::pricing::{kept_prices, limits, terms};
 use crate::reservations::gate;
 use crate::returns::receipted::ReturnArgs;
@@ -350,6 +350,11 @@ impl Decider<'_> {
             TenderCommand::TenderCash { amount, expect } => {
                 self.check_sale(&TenderKind::Cash, *expect)?;
                 self.tender_cash(amount.as_deref())
+            }
+            TenderCommand::Tender { amount, .. }
+                if let Some(requested) = external::standalone_request(self.register) =>
+            {
+                self.confirm_standalone(requested, amount.as_deref())
             }
             TenderCommand::Tender {
                 with,

@@ -316,7 +316,6 @@ fn leads_on(refusal: &Refusal, register: &Register) -> bool {
         | Refusal::UnknownCredit { .. }
         | Refusal::UnknownGiftCard { .. }
         | Refusal::RefusedScans { .. }
-        | Refusal::UseStandaloneTerminal { .. }
         | Refusal::NotAllowed { .. }
         | Refusal::UnknownReceipt { .. }
         | Refusal::UnknownCustomer { .. }

@@ -303,6 +303,8 @@ fn changes_version(cart: &Cart, event: &CartEvent) -> bool {
         CartEvent::TendersCanceled { .. } => !cart.tenders.is_empty(),
         CartEvent::TenderStarted { .. }
         | CartEvent::TenderQuoted { .. }
+        | CartEvent::StandaloneRequested { .. }
+        | CartEvent::StandaloneCanceled { .. }
         | CartEvent::Repriced { .. }
         | CartEvent::ReturnsValued { .. }
         | CartEvent::ReservationsHeld { .. }
@@ -394,16 +396,22 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
             cart.phase = CartPhase::Paying { at: *at, due: *due };
             cart.terms.as_of = as_of.or(cart.terms.as_of);
         }
-        CartEvent::Tendered { tender, .. } => cart.tenders.push(tender.clone()),
+        CartEvent::StandaloneRequested { amount, .. } => cart.standalone_request = Some(*amount),
+        CartEvent::StandaloneCanceled { .. } => {
+            cart.standalone_request = None;
+            resume_selling_if_unpaid(cart);
+        }
+        CartEvent::Tendered { tender, .. } => {
+            cart.standalone_request = None;
+            cart.tenders.push(tender.clone());
+        }
         CartEvent::TendersCanceled { .. } => {
             cart.tenders.clear();
             cart.phase = CartPhase::Selling;
         }
         CartEvent::TenderVoided { number, .. } => {
             remove_numbered(&mut cart.tenders, *number);
-            if cart.tenders.is_empty() && cart.voids.is_none() {
-                cart.phase = CartPhase::Selling;
-            }
+            resume_selling_if_unpaid(cart);
         }
         CartEvent::ReservationsHeld { reservations, .. } => {
             cart.reservations.clone_from(reservations)
@@ -434,6 +442,12 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
             }
             snapshot.history.redemptions.extend(redemptions.clone());
         }
+    }
+}
+
+fn resume_selling_if_unpaid(cart: &mut Cart) {
+    if cart.tenders.is_empty() && cart.voids.is_none() {
+        cart.phase = CartPhase::Selling;
     }
 }
 

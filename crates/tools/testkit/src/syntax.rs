@@ -593,6 +593,10 @@ fn format_cart_event(event: &CartEvent) -> String {
                 discount.by, discount.reason
             )
         }
+        CartEvent::StandaloneRequested { amount, .. } => {
+            format!("{amount} on the standalone terminal")
+        }
+        CartEvent::StandaloneCanceled { .. } => "standalone terminal canceled".to_owned(),
         CartEvent::DiscountVoided { number, .. } => {
             format!("discount {number} taken back")
         }

@@ -92,7 +92,7 @@ impl TestCheckout {
                 PaymentPanel::Confirm { warning, attempt } => {
                     format!("{warning:?}: {} {}?", attempt.kind(), attempt.money())
                 }
-                PaymentPanel::Standalone { attempt } => format!("terminal {}?", attempt.money()),
+
                 PaymentPanel::Failed {
                     failure, amount, ..
                 } => format!("{failure:?} {amount}"),
@@ -114,6 +114,9 @@ impl TestCheckout {
                 }
             }
             Some(Panel::Pin(_)) => format!("PIN of a {:?}?", self.model.required_pin_role()),
+            None if let Some(amount) = self.model.standalone_request() => {
+                format!("terminal {amount}?")
+            }
             None => match self.model.sheet() {
                 Some(sheet) => sheet.describe(&self.model),
                 None => format!("{:?}", self.model.screen_state()),

@@ -210,7 +210,7 @@ fn a_standalone_terminal_is_paid_only_when_the_cashier_confirms() {
     checkout
         .then("20.00 <F11>", "No more than")
         .then("5.00 <F11> <F11> <F12>", "terminal 5.00?")
-        .then("2 <Enter>", "Declined 5.00");
+        .then("<Esc>", "Sale\n");
     assert_eq!(checkout.tenders(), "");
     checkout
         .then("5.00 <F11> <Ctrl+Enter>", "due 7.05")
@@ -222,12 +222,43 @@ fn a_standalone_terminal_is_paid_only_when_the_cashier_confirms() {
 }
 
 #[test]
-fn a_standalone_charge_that_cannot_be_recorded_is_not_charged_again() {
-    let mut checkout = after("@standalone");
-    checkout.then("<F11>", "terminal 12.05?");
-    checkout.run_script("@down <Ctrl+Enter>");
-    let notice = checkout.model.notice.as_ref().unwrap();
-    assert!(notice.message.contains("Do not charge the card again"));
+fn the_question_about_a_standalone_charge_outlasts_every_interruption() {
+    for interruption in [
+        "@down <Ctrl+Enter> @show",
+        "!Lock 1234 <Enter>",
+        "{10002} <Enter> !Lock 1234 <Enter>",
+        "<F7>",
+        "<F9> <Esc>",
+        "<F4> <F12> <Shift+F12>",
+        "@restart",
+    ] {
+        let mut checkout = after("@standalone <F11>");
+        checkout
+            .then(interruption, "terminal 12.05?")
+            .run_script("<Ctrl+Enter>");
+
+        let receipt = checkout.lane().register().last_receipt.expect(interruption);
+        assert_eq!(receipt.tenders.len(), 1, "{interruption}");
+    }
+}
+
+#[test]
+fn a_standalone_terminal_is_used_only_after_every_check() {
+    let cards = (1..=9)
+        .map(|number| format!("20160 <Enter> 603571000000567{number} <Enter> <Ctrl+Enter>"))
+        .join(" ");
+    as_cashier("@standalone @gift-cards")
+        .check_texts(&format!("{cards} <F11>"), &["!terminal"])
+        .then("<Enter> 401 <Enter> 4444 <Enter>", "terminal 225.00?")
+        .then("<Ctrl+Enter>", "receipt 1-000001");
+
+    // A refund that is on hold has already paid back the card.
+    let refund = "1-000001 <F8> <F8> <Enter> <F11>";
+
+    as_cashier("@manager @standalone {10010} <Enter> 2.00 <F12> <F11> <Ctrl+Enter>")
+        .then(refund, "terminal -7.19?")
+        .then("<Ctrl+Enter> <F7>", "On hold")
+        .check_texts(refund, &["!terminal", "Refused"]);
 }
 
 #[test]

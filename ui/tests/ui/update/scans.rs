@@ -39,6 +39,7 @@ enum Place<'a> {
     Payment(&'a Pay),
     Menu,
     Variants,
+    StandaloneTerminal,
     /// A receipt, and whether a return from it has begun.
     Receipt(bool),
     /// The focused field of a sheet, if there is one.
@@ -70,6 +71,7 @@ fn place(model: &Model) -> Place<'_> {
                 Place::Sheet(kind)
             }
         }
+        _ if model.standalone_request().is_some() => Place::StandaloneTerminal,
         (screen, ..) => Place::Screen(screen),
     }
 }
@@ -120,8 +122,8 @@ places! {
     "URUUTRRURR" "20.00 <F12> 1-000001 <F8>" Place::Receipt(false),
     "URUUTRRURR" "<Ins>" Place::Payment(Pay::Methods { .. }),
     "URUUTRRURR" "{10014} <Enter> <Shift+F12>" Place::Payment(Pay::Confirm { .. }),
-    "WWWWWWRURW" "@standalone <F11>" Place::Payment(Pay::Standalone { .. }),
-    "URUUTRRURR" "@standalone <F11> 2 <Enter>" Place::Payment(Pay::Failed { .. }),
+    "WWWWWWRURW" "@standalone <F11>" Place::StandaloneTerminal,
+    "URUUTRRURR" "<F11> @declined" Place::Payment(Pay::Failed { .. }),
     "URUUTRRRRR" "<F3>" Place::Form(Some(Kind::Amount | Kind::Number | Kind::Count)),
     "RRRRTRRRRR" "!GiftCard" Place::Form(Some(Kind::Text | Kind::Digits | Kind::Search | Kind::Pin)),
     "URUUTRRRRR" "!VoidSale" Place::Form(Some(Kind::Choice(_) | Kind::List(_) | Kind::Toggle) | None),

@@ -562,6 +562,7 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         takeovers: 1,
         version: 3,
         refused_scans: vec![refused_scan()],
+        standalone_request: Some(usd(100)),
         id: cart(),
         book: BookVersion(7),
         day: business_day(),
@@ -760,6 +761,11 @@ fn sale_events() -> Vec<Event> {
             cart,
             code: "777".to_owned(),
         },
+        CartEvent::StandaloneRequested {
+            cart,
+            amount: usd(100),
+        },
+        CartEvent::StandaloneCanceled { cart },
     ]);
 
     let ends = [

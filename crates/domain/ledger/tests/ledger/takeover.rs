@@ -53,6 +53,7 @@ fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
     Box::new(Cart {
         takeovers,
         refused_scans: Vec::new(),
+        standalone_request: None,
         version: 0,
         tenders: tenders(paid),
         reservations: Vec::new(),

@@ -21,13 +21,14 @@
 use catalog::{Permission, Role, code_contains_card_data, normalize_brand};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart,
-    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason, Refusal,
-    Register, Tender, TenderCommand, TenderKind, truncate_text,
+    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PaymentMethod, PendingCardRequest,
+    Reason, Refusal, Register, Tender, TenderCommand, TenderKind, truncate_text,
 };
 use money::Money;
 
 use crate::cart::takeover;
 use crate::input::{min_amount, numbered, parse_amount};
+use crate::payment::external::standalone_request;
 use crate::payment::tender::PaymentState;
 use crate::payment::{offline, prepayments};
 use crate::pricing::terms;
@@ -53,6 +54,13 @@ pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> 
             | DrawerCommand::ReportZ,
         ) => Ok(()),
         _ if let Some(open) = &register.cards.in_flight => Err(terminal_busy(open)),
+        Command::Tender(TenderCommand::Tender {
+            with: PaymentMethod::StandaloneCard,
+            ..
+        }) => Ok(()),
+        _ if let Some(amount) = standalone_request(register) => Err(Refusal::TerminalBusy {
+            amount: amount.abs(),
+        }),
         _ => Ok(()),
     }
 }
@@ -194,6 +202,11 @@ impl Decider<'_> {
 
     /// Asks the terminal to cancel the request in flight.
     pub fn cancel_card(&self) -> Decision {
+        if standalone_request(self.register).is_some() {
+            let cart = self.register.require_sale()?.id;
+            return Ok(vec![Event::Cart(CartEvent::StandaloneCanceled { cart })]);
+        }
+
         let open = self.request_in_flight()?;
         if open.canceled {
             return Err(terminal_busy(open));

@@ -1,13 +1,17 @@
 //! Refers a card to a standalone terminal. The lane cannot verify such a payment, so it records what the cashier
 //! confirms.
+//!
+//! Invariant: every check, approval and reservation comes before the cashier is told to use the terminal, and none
+//! after. The request is journaled, and freezes the sale like one to an integrated terminal.
 
-use catalog::Role;
-use model::{Cart, CartEvent, Event, PaymentMethod, Refusal, TenderKind};
+use model::{Cart, CartEvent, Event, PaymentMethod, Refusal, Register, Tender, TenderKind};
+use money::Money;
 
+use crate::input::parse_amount;
 use crate::payment::tender::PaymentState;
 use crate::returns::refunds::refund_options;
 use crate::returns::voids::local_source;
-use crate::session::employees::Operator;
+
 use crate::{Decider, Decision, Result};
 
 impl Decider<'_> {
@@ -52,23 +56,38 @@ impl Decider<'_> {
                 .is_some_and(|next| next.kind == TenderKind::StandaloneCard)
     }
 
-    /// Checks a card payment or refund that belongs on the standalone terminal. If it is allowed, the refusal
-    /// states the amount to enter there. Checking first ensures that no card is charged for a tender that the lane
-    /// would then refuse.
+    /// Starts a card payment or refund on the standalone terminal, if its tender would be accepted now.
     pub fn refer_to_standalone(&self, amount: Option<&str>) -> Decision {
-        // An approval is asked for with the tender itself, when the approver can see the terminal's slip.
-        let approved = Operator::assuming_approval(self.operator.cashier, Role::Manager);
-        let with = PaymentMethod::StandaloneCard;
-        let events = Decider::new(self.register, &approved, self.ctx).pay_with(&with, amount)?;
-
-        let tendered = events.iter().find_map(|event| match event {
-            Event::Cart(CartEvent::Tendered { tender, .. }) => Some(tender.amount()),
-            _ => None,
-        });
-        Err(tendered.map_or(Refusal::NoTerminal, |amount| {
-            Refusal::UseStandaloneTerminal { amount }
-        }))
+        let mut events = Vec::new();
+        for event in self.pay_with(&PaymentMethod::StandaloneCard, amount)? {
+            if let Event::Cart(CartEvent::Tendered { cart, tender }) = event {
+                let amount = tender.amount();
+                events.push(Event::Cart(CartEvent::StandaloneRequested { cart, amount }));
+                return Ok(events);
+            }
+            events.push(event);
+        }
+        Err(Refusal::NoTerminal)
     }
+
+    /// Records the `requested` amount, which the standalone terminal has approved.
+    pub fn confirm_standalone(&self, requested: Money, entered: Option<&str>) -> Decision {
+        let entered = entered
+            .map(|text| parse_amount(text, requested))
+            .transpose()?;
+        if entered.is_some_and(|entered| entered != requested.abs()) {
+            return Err(Refusal::TerminalBusy {
+                amount: requested.abs(),
+            });
+        }
+
+        self.apply_accepted_tenders(vec![Tender::StandaloneCard { amount: requested }])
+    }
+}
+
+/// Returns the amount that the open sale is waiting for from the standalone terminal.
+pub(crate) fn standalone_request(register: &Register) -> Option<Money> {
+    register.active_register().cart.as_ref()?.standalone_request
 }
 
 /// Returns whether the store has a kind of tender that exists only once it is set up.

@@ -445,7 +445,8 @@ fn starts_reserving(event: &Event) -> bool {
 /// Whether this event moves money or starts to.
 pub(crate) fn moves_money(event: &Event) -> bool {
     match event {
-        Event::Cart(CartEvent::Tendered { .. }) | Event::Sale(SaleEvent::Completed { .. }) => true,
+        Event::Cart(CartEvent::Tendered { .. } | CartEvent::StandaloneRequested { .. })
+        | Event::Sale(SaleEvent::Completed { .. }) => true,
         Event::Card(CardEvent::CardRequested { request }) => {
             request.inherited.is_none()
                 && !matches!(

@@ -312,6 +312,7 @@ impl<'a> DryRun<'a> {
         let cart = self.before.as_ref().map(|before| &before.cart);
         self.events.iter().find_map(|event| match event {
             Event::Cart(CartEvent::Tendered { tender, .. }) => Some(tender.amount()),
+            Event::Cart(CartEvent::StandaloneRequested { amount, .. }) => Some(*amount),
             Event::Cart(CartEvent::TendersCanceled { .. }) => cart?.amount_paid(),
             Event::Cart(CartEvent::TenderVoided { number, .. }) => {
                 Some(crate::input::numbered(&cart?.tenders, *number)?.amount())

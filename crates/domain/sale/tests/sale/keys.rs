@@ -72,7 +72,7 @@ fn is_accepted(lane: &Lane, register: &Register, text: &str) -> Result<(), Refus
     let has_tenders = cart.is_some_and(|cart| !cart.tenders.is_empty());
 
     match decide(register, text) {
-        Ok(_) | Err(Refusal::UseStandaloneTerminal { .. }) => Ok(()),
+        Ok(_) => Ok(()),
         Err(Refusal::NotAllowed { .. } | Refusal::DiscountLimit { .. })
             if !text.starts_with("103") =>
         {

@@ -166,11 +166,32 @@ fn a_standalone_card_obeys_the_rules_for_cards() {
     let mut lane = store_with_external_tenders();
     let rule = lane.reference.settings.tenders.entry(TenderKind::Card);
     rule.or_default().max_minor = Some(150);
-    let amount = usd(100);
-    lane.assert_refuses("with card 1", Refusal::UseStandaloneTerminal { amount });
-    lane.run("with standalone 1");
+    lane.run("with card 1 / with standalone 1");
     assert_refused!(lane.submit("with card 1"), TenderTooLarge);
     assert_refused!(lane.submit("with custom Venmo 2"), OverTender);
+}
+
+#[test]
+fn a_sale_waits_for_the_outcome_on_the_standalone_terminal() {
+    let mut lane = store_with_external_tenders();
+    lane.run("with card 1");
+    for command in [
+        "cash",
+        "with card",
+        "with standalone 2",
+        "scan bread",
+        "suspend",
+        "void sale",
+        "take back",
+        "out",
+    ] {
+        lane.assert_refuses(command, Refusal::TerminalBusy { amount: usd(100) });
+    }
+
+    lane.run("lock / in 103 7391 / cancel card / scan bread / with card 1");
+    lane.reference.settings.standalone_terminal = false;
+    lane.run("with standalone");
+    assert_eq!(lane.register.cart.unwrap().amount_paid(), Some(usd(100)));
 }
 
 #[test]
@@ -215,9 +236,7 @@ fn a_refund_goes_back_to_the_external_tender_that_paid() {
     lane.terminal = Some("T1");
     assert_eq!(refund_kinds(&lane), ["standalone-card 1.00"]);
     assert_refused!(lane.submit("cash"), RefundFirst);
-    let amount = usd(-100);
-    lane.assert_refuses("with card", Refusal::UseStandaloneTerminal { amount });
-    lane.run("with standalone");
+    lane.run("with card / with standalone");
     assert_eq!(refund_kinds(&lane), ["custom:Venmo 1.15"]);
     for other in ["cash", "with standalone", "with custom Zelle"] {
         assert!(

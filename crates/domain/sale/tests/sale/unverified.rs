@@ -124,10 +124,13 @@ fn a_large_gift_card_by_standalone_card_needs_a_manager() {
     lane.terminal = None;
     lane.reference.settings.standalone_terminal = true;
 
-    testkit::assert_refused!(lane.submit("with card"), UseStandaloneTerminal);
+    lane.assert_refuses("with card", NEEDS_MANAGER);
     lane.assert_refuses("with standalone", NEEDS_MANAGER);
     lane.assert_refuses("102: with standalone", NEEDS_MANAGER);
-    lane.run("103: with standalone");
+
+    // The approval comes before the card is charged, and none is needed afterward.
+    lane.run("103: with card / with standalone");
+    assert_eq!(lane.register.cart, None);
 }
 
 #[test]
