@@ -56,6 +56,13 @@ pub struct Notice {
     pub input_seq: u64,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reminder {
+    pub text: String,
+    /// When it disappears, in milliseconds since the window opened.
+    pub until_ms: u64,
+}
+
 /// A unit of work that waits in the outbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Job {
@@ -303,6 +310,8 @@ pub struct Model {
     pub notice_shown_ms: u64,
     /// Until when other news leaves a refusal on screen, in milliseconds since the window opened.
     pub notice_held_ms: u64,
+    /// Money that the cashier has to hand over or take back. No notice or question replaces it.
+    pub reminder: Option<Reminder>,
     pub payment: crate::payment::PaymentScreen,
     /// The lines that were voided since any other input, oldest first. Undo restores the last one.
     pub voided_lines: Vec<u32>,

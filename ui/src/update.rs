@@ -540,8 +540,8 @@ fn back_in_sale(model: &mut Model) {
         approvals::withdraw(model);
     } else if model.selected.is_some() {
         model.selected = None;
-    } else {
-        model.notice = None;
+    } else if model.notice.take().is_none() {
+        model.reminder = None;
     }
 }
 

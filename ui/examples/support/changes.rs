@@ -169,6 +169,7 @@ impl TestLane {
                 self.show_printer(2, None);
             }
             "@approved" => self.approve_card("approves"),
+            "@cash-back" => self.approve_card("gives 20"),
             "@approved-offline" => self.approve_card("stores"),
             "@declined" => self.answer_card(CardResponse::Declined {
                 reason: "declined".to_owned(),

@@ -4,7 +4,7 @@ use api::{
     ListedReceipt, Query, QueryReply, ReceiptList, ReceiptLookup, ReceiptSearch, ReceiptVariant,
 };
 use lucide_icons::Icon;
-use model::{Command, Receipt, ReceiptCode, ReturnCommand};
+use model::{Command, Receipt, ReceiptCode, ReturnCommand, Tender};
 
 use super::form::{FormSheet, SUBMIT, Submission, reason_field};
 use crate::commands::{Action, Key};
@@ -177,13 +177,26 @@ fn look_up(cx: &mut SheetContext<'_>) {
 
 /// Returns the form that voids `found`. `receipt` identifies it in requests to the lane.
 pub(crate) fn void_form(model: &Model, found: &Receipt, receipt: String) -> FormSheet {
-    let total = model.locale().format_money(found.totals.total);
-    let warning = t!(
+    let money = |amount| model.locale().format_money(amount);
+    let mut warning = t!(
         model,
         "receipts-void-warning",
         receipt = found.id,
-        amount = total
+        amount = money(found.totals.total)
     );
+    for cash in found.tenders.iter().filter_map(Tender::cash_back) {
+        warning = format!(
+            "{} {warning}",
+            t!(model, "outcome-collect-cash-back", amount = money(cash))
+        );
+    }
+
+    // A card also gets back its tip, its surcharge and any cash back.
+    let extras = found
+        .tenders
+        .iter()
+        .filter_map(|tender| Some(tender.card()?.approval.amount - tender.amount().abs()));
+    let total = money(extras.fold(found.totals.total, |total, extra| total + extra));
 
     let label = t!(model, "commit-void-receipt", amount = total);
     let build = move |model: &Model, values: &FieldValues| {

@@ -559,7 +559,7 @@ pub(super) fn start_next_sale(model: &mut Model) {
     dismiss_receipt(model);
 }
 
-/// Dismisses the receipt because the next sale has begun. The change due remains visible as a notice.
+/// Dismisses the receipt because the next sale has begun. The change due remains visible as a reminder.
 pub(super) fn dismiss_receipt(model: &mut Model) {
     let change_due = model
         .receipt
@@ -568,6 +568,6 @@ pub(super) fn dismiss_receipt(model: &mut Model) {
     if let Some(change) = change_due
         && !change.is_zero()
     {
-        model.show_info(&t!(model, "notice-last-change", change = change), "");
+        model.remind(t!(model, "notice-last-change", change = change));
     }
 }

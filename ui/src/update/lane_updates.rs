@@ -79,6 +79,7 @@ fn complete_sale(model: &mut Model, receipt: Box<Receipt>) {
     model.scroll_offset = 0.0;
     model.pending_approval = None;
     model.notice = None;
+    model.reminder = None;
     model.receipt = Some(receipt);
 }
 
@@ -446,6 +447,7 @@ fn sell_fallback(model: &mut Model, sent: &InFlightCommand, refusal: &Refusal) -
 }
 
 fn open_prompt(model: &mut Model, question: ItemPrompt) {
+    dismiss_receipt(model);
     model.play_sound(Sound::Prompt);
     let is_shown = model.cart().is_some_and(|cart| cart.age_confirmed > 0);
     model.notice = None;

@@ -2,7 +2,7 @@
 //! dismissed.
 
 use crate::commands::ScreenState;
-use crate::state::{Model, Notice, NoticeKind};
+use crate::state::{Model, Notice, NoticeKind, Reminder};
 
 /// How long an informational notice stays on screen, in milliseconds.
 const INFO_LIFETIME_MS: u64 = 60_000;
@@ -11,6 +11,12 @@ const INFO_LIFETIME_MS: u64 = 60_000;
 const READING_TIME_MS: u64 = 2_000;
 
 impl Model {
+    /// Reminds the cashier of money for as long as a notice lasts, or until the next sale is paid.
+    pub(super) fn remind(&mut self, text: String) {
+        let until_ms = self.clock_ms + INFO_LIFETIME_MS;
+        self.reminder = Some(Reminder { text, until_ms });
+    }
+
     /// Keeps a refusal on screen long enough to be read. Use it for a scan that is not listed with the sale.
     pub(super) fn hold_notice(&mut self) {
         self.notice_held_ms = self.clock_ms + READING_TIME_MS;
@@ -31,8 +37,12 @@ impl NoticeContext {
         }
     }
 
-    /// Removes the notice if the user's input has led to another screen , or if the notice is old.
+    /// Removes the notice if the user's input has led to another screen, or if the notice is old.
     pub fn clear_if_stale(self, model: &mut Model, is_input: bool) {
+        model
+            .reminder
+            .take_if(|reminder| model.clock_ms >= reminder.until_ms);
+
         let is_refusal = |notice: &Notice| notice.kind != NoticeKind::Info;
         let is_held = model.clock_ms < model.notice_held_ms && self.notice.iter().any(is_refusal);
         let is_displaced = match &model.notice {

@@ -384,7 +384,7 @@ pub(super) fn announce_removed_tenders(model: &mut Model) {
         } else {
             "notice-refund"
         };
-        model.show_info(&t!(model, id, amount = parts.join(", ")), "");
+        model.remind(t!(model, id, amount = parts.join(", ")));
     }
 }
 

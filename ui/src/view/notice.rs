@@ -13,6 +13,18 @@ use crate::theme::{self, SPACE_L, SPACE_M};
 
 const ICON_SIZE: f32 = 22.0;
 
+/// Draws the reminder, if there is one, at the top of `rect`. Returns the area below it.
+pub fn show_reminder(c: &mut Canvas<'_>, rect: Rect) -> Rect {
+    let Some(reminder) = &c.model.reminder else {
+        return rect;
+    };
+
+    let height = show_callout(c, rect, &reminder.text, "", Tone::Good);
+    let (place, rest) = split_top(rect, height);
+    c.announce("reminder", place, &reminder.text, Live::Polite);
+    rest
+}
+
 /// Draws the notice, if there is one, at the top of `rect`. Returns the area below it.
 pub fn show(c: &mut Canvas<'_>, rect: Rect) -> Rect {
     let Some((kind, message, hint)) = current_notice(c.model) else {

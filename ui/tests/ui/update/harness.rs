@@ -161,6 +161,9 @@ impl TestCheckout {
         if !model.entry.is_empty() {
             lines.push(format!("typed {}", model.entry.text()));
         }
+        if let Some(reminder) = &model.reminder {
+            lines.push(format!("Reminder: {}", reminder.text));
+        }
         if let Some(notice) = &model.notice {
             lines.push(format!("{:?}: {}", notice.kind, notice.message));
         }

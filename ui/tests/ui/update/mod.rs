@@ -409,7 +409,7 @@ fn cash_is_taken_exactly_or_with_change() {
         Paying
         > 1 Whole wheat bread 500 g
         due 2.85
-        Info: Refund $1.00 (Cash)
+        Reminder: Refund $1.00 (Cash)
         $ <F12>
         Sale
         Refused: There is nothing to pay for in this sale.
@@ -432,15 +432,15 @@ fn scanning_starts_the_next_sale() {
     check(expect![[r#"
         $ {10001} <Enter> 20.00 <F12> <Enter>
         Sale
-        Info: Last sale: change $17.15
+        Reminder: Last sale: change $17.15
         $ {10001} <Enter> 20.00 <F12> <Esc>
         Sale
-        Info: Last sale: change $17.15
+        Reminder: Last sale: change $17.15
         $ {10001} <Enter> 20.00 <F12> {10002} <Enter>
         Sale
         > 1 Milk 1 l
         due 1.11
-        Info: Last sale: change $17.15
+        Reminder: Last sale: change $17.15
     "#]]);
     // The change due stays visible even if the next item is scanned before the payment is confirmed.
     check(expect![[r#"
@@ -448,7 +448,7 @@ fn scanning_starts_the_next_sale() {
         Sale
         > 1 Milk 1 l
         due 1.11
-        Info: Last sale: change $17.15
+        Reminder: Last sale: change $17.15
     "#]]);
 }
 

@@ -289,3 +289,26 @@ fn only_the_stores_payment_types_are_offered() {
         "custom:Venmo 12.05"
     );
 }
+
+#[test]
+fn money_to_hand_over_stays_on_screen_whatever_is_scanned_next() {
+    for next in [
+        "{10002}",
+        "{10007}",
+        "4011",
+        "{10017}",
+        "77000071",
+        "SPRING",
+        "{10016} <Enter> <Esc>",
+    ] {
+        let next = format!("{next} <Enter>");
+        after("20.00 <F12>").then(&next, "Last sale: change $7.95");
+        after(&format!("<F11> {next}")).then("@cash-back", "$20.00");
+        after("5.00 <F12> <Ctrl+Del>").then(&next, "Refund $5.00");
+    }
+}
+
+#[test]
+fn the_key_that_voids_a_receipt_states_all_that_the_card_gets_back() {
+    after("<F11> @cash-back !VoidReceipt").assert_texts(&["refund $32.05", "$20.00 cash back"]);
+}
