@@ -16,7 +16,7 @@ use super::report_tables::ReportTables;
 use crate::numbers::denominations;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableRow,
+    SheetField, TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -180,6 +180,7 @@ impl DrawerCounter {
 
         let open = model.button(OPEN, "drawer-count-open");
         page.subtitle(model.localize("drawer-count-instructions"))
+            .blocks(earlier_count_note(model))
             .blocks([grid(pieces), grid(totals)])
             .button(open)
             .button(model.primary_button(REVIEW, "drawer-count-review"))
@@ -254,6 +255,26 @@ impl DrawerCounter {
 
         None
     }
+}
+
+/// Warns that the cash of an earlier count has left the drawer, as far as the books know.
+fn earlier_count_note(model: &Model) -> Option<PageBlock> {
+    let register = model.register()?;
+    let earlier = register
+        .last_count
+        .as_ref()
+        .filter(|_| !register.may_recount)?;
+    let taken = earlier.counted - earlier.stays;
+
+    let is_today = model
+        .now()
+        .is_some_and(|now| now.business_day() == earlier.day);
+    (is_today && taken.minor() > 0).then(|| {
+        PageBlock::note(
+            t!(model, "drawer-count-earlier", amount = taken),
+            Tone::Warning,
+        )
+    })
 }
 
 fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {

@@ -47,19 +47,10 @@ pub(super) fn open(model: &mut Model, found: ReceiptLookup) {
     ))));
 }
 
-/// Starts a return from the receipt on screen. If only one unit can come back, it is selected.
+/// Starts a return from the receipt on screen.
 pub(super) fn begin(model: &mut Model) {
-    let Some(of) = selection(model).filter(|of| !of.is_returning) else {
-        return;
-    };
-    of.is_returning = true;
-
-    let of = of.clone();
-    if let Some(place) = of
-        .only_unit()
-        .filter(|place| of.selected_milli(model, *place) == 0)
-    {
-        pick(model, place);
+    if let Some(of) = selection(model) {
+        of.is_returning = true;
     }
 }
 

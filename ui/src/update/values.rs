@@ -7,11 +7,12 @@ use api::{LaneProblem, Query, QueryReply, RequestId};
 
 use super::{enter, lookups};
 use crate::amounts;
+use crate::commands::{Action, command_info};
 use crate::entry::{is_all_digits, is_barcode};
 use crate::message::Sound;
 use crate::pending::{Check, Lookup, may_be_code};
 
-use crate::state::{ItemPrompt, Job, MissingInput, Model, QueuedJob, scan_command};
+use crate::state::{ItemPrompt, Job, MissingInput, Model, NoticeKind, QueuedJob, scan_command};
 use crate::target::{InputTarget, ValueKind};
 
 /// A longer number that is entered stays on screen only if it is a plausible amount, because it may be a PIN.
@@ -125,12 +126,21 @@ pub(super) fn release_entered(model: &mut Model) {
 
 /// Says which key commits the value that the cashier has ended with Enter.
 pub(super) fn explain_commit(model: &mut Model) {
-    let is_tender = model.input_target() == InputTarget::Value(ValueKind::Tender);
-    model.warn(if is_tender {
-        "notice-use-payment-key"
-    } else {
-        "notice-use-commit-key"
-    });
+    if model.input_target() == InputTarget::Value(ValueKind::Tender) {
+        return model.warn("notice-use-payment-key");
+    }
+
+    let page = model.sheet_page();
+    let own = page.as_ref().and_then(|page| page.commit_button()?.key);
+    let key = own
+        .or(command_info(Action::Commit).key)
+        .map(|key| key.name());
+    let message = t!(
+        model,
+        "notice-use-commit-key",
+        key = key.unwrap_or_default()
+    );
+    model.alert(NoticeKind::Refused, &message, "");
 }
 
 /// Handles the key that commits the open prompt's value, or that reports a standalone terminal's approval.
@@ -146,7 +156,7 @@ pub(super) fn commit(model: &mut Model) {
         }
         _ if model.entry.is_empty() => {}
         // There is no value to commit, so the text can only be a code.
-        _ => super::handle_action(model, crate::commands::Action::Submit),
+        _ => super::handle_action(model, Action::Submit),
     }
 }
 

@@ -173,3 +173,11 @@ fn a_closed_register_says_which_one_to_switch_on_first() {
         checkout.then(&format!("@manager {close}"), expected);
     }
 }
+
+#[test]
+fn a_second_count_says_what_the_first_has_taken_out() {
+    as_manager(&format!(
+        "{SALE} !CountDrawer {COUNT} [done] {SALE} !CountDrawer"
+    ))
+    .assert_shows("set $40.00 aside");
+}

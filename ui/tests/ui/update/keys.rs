@@ -6,7 +6,8 @@ use ui::message::Message;
 use super::harness::{SALE, as_cashier, as_manager, as_supervisor};
 
 /// Sells bread, starts a sale of coffee, and opens the receipt of the bread.
-const EXCHANGE: &str = "{10001} <Enter> <Shift+F12> {10010} <Enter> 1-000001 <F8> <F8>";
+const EXCHANGE: &str =
+    "{10001} <Enter> <Shift+F12> {10010} <Enter> 1-000001 <F8> <F8> {10001} <Enter>";
 
 #[test]
 fn a_large_quantity_before_a_tile_is_questioned() {
