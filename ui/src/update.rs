@@ -366,7 +366,7 @@ fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
         Action::Submit => enter::submit(model),
         _ => actions::perform_action(model, action),
     }
-    if model.entry.text() == typed && may_be_code(typed) && !lookups::is_pending(model, typed) {
+    if model.entry.text() == typed && may_be_code(typed) && !model.entry.is_entered() {
         lookups::start(model, Lookup::Unused(typed.trim().to_owned()));
     }
     if model.entry.text() == typed || !typed_since.is_empty() {

@@ -199,7 +199,7 @@ impl TestLane {
         }
     }
 
-    /// Starts the window's lane again, and signs in whoever was signed in.
+    /// Starts the window's lane again, and unlocks it for whoever was signed in.
     fn restart(&mut self) {
         let store = self.store();
         store.switch_on(1);
@@ -213,7 +213,8 @@ impl TestLane {
             store.process(1).lane.store.subscribe_events(),
         ));
 
-        if let Some(cashier) = self.register().cashier {
+        let register = self.register();
+        if let Some(cashier) = register.cashier.filter(|_| register.locked) {
             let pin = self.pin_of(&cashier.employee.0);
             store.play(1, &format!("in {} {pin}", cashier.employee));
         }

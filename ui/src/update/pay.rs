@@ -36,7 +36,7 @@ pub(super) fn take_amount(model: &mut Model) -> Result<Option<String>, NotAnAmou
 /// Handles the Cash and Card keys. Cash never pays without an amount, and only shows the keypad.
 pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
     if has_unapplied_input(model) || has_unsettled_scans(model) {
-        return;
+        return values::set_entry_aside(model);
     }
     let typed = model.entry.text().to_owned();
     let Ok(amount) = take_amount(model) else {

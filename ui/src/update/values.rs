@@ -342,3 +342,12 @@ pub(super) fn abandon_question(model: &mut Model) {
         model.queue(Job::Unused(code));
     }
 }
+
+/// Keeps an amount whose key was refused for a second try, without letting it run into the next input.
+pub(super) fn set_entry_aside(model: &mut Model) {
+    let text = model.entry.text().trim().to_owned();
+    if may_be_code(&text) && !model.entry.is_entered() {
+        model.entry.mark_entered();
+        model.queue(Job::Unused(text));
+    }
+}

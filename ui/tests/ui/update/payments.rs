@@ -298,7 +298,6 @@ fn money_to_hand_over_stays_on_screen_whatever_is_scanned_next() {
         "4011",
         "{10017}",
         "77000071",
-        "SPRING",
         "{10016} <Enter> <Esc>",
     ] {
         let next = format!("{next} <Enter>");

@@ -355,6 +355,7 @@ fn a_code_whose_key_is_dropped_or_refused_is_listed() {
         "@hold {10002} <Enter> 4225 <F11> @down @release",
         "@hold 77000071 <Enter> 4225 <F12> @release",
         "<Shift+F12> 4225 <F11>",
+        "77000071 <Enter> 4225 <F11> 4053 <Enter>",
         "@down 4225 <F12> @show",
         "4225 <F12> @locked 1234 <Enter>",
     ] {
