@@ -297,6 +297,7 @@ fn full_line() -> Line {
         package_quantity: Some(Quantity::from_grams(754)),
         by_lot: true,
         account: None,
+        owed: None,
     };
     line
 }
@@ -346,7 +347,10 @@ fn special_lines() -> Vec<Line> {
     grapes.quantity = Quantity::from_milli(1230, Unit::Pound);
     let mut lines = vec![
         with(1, |detail| detail.gift_card = Some("G-1".into())),
-        with(2, |detail| detail.account = Some("700".into())),
+        with(2, |detail| {
+            detail.account = Some("700".into());
+            detail.owed = Some(usd(4200));
+        }),
         grapes,
         back(4, false, None),
         back(5, true, None),
@@ -668,6 +672,7 @@ fn full_receipt() -> Receipt {
     detail.funding = Some(funds());
     detail.refund_override = Some(reason("the card is lost"));
     detail.voids = Some(Box::new(voids()));
+    detail.credit_left = vec![(0, usd(250))];
     receipt
 }
 
