@@ -286,17 +286,11 @@ fn must_wait(model: &Model, job: &Job) -> bool {
 
 /// Returns whether a command ends a card payment. Such commands skip ahead of the queued scans.
 fn ends_card_payment(command: &Command) -> bool {
-    matches!(
-        without_approval(command),
-        Command::Tender(
-            TenderCommand::CancelCard
-                | TenderCommand::DeferCard { .. }
-                | TenderCommand::Tender {
-                    with: PaymentMethod::StandaloneCard,
-                    ..
-                }
-        )
-    )
+    match without_approval(command) {
+        Command::Tender(TenderCommand::CancelCard | TenderCommand::DeferCard { .. }) => true,
+        Command::Tender(TenderCommand::Tender { with, .. }) => with.answers_terminal(),
+        _ => false,
+    }
 }
 
 /// Returns whether the typed text is the argument of a key press that is still queued. For example, the

@@ -88,6 +88,11 @@ impl PaymentMethod {
         }
     }
 
+    /// Whether the payment reports what a standalone terminal has already done.
+    pub fn answers_terminal(&self) -> bool {
+        matches!(self, PaymentMethod::StandaloneCard)
+    }
+
     /// Returns the gift card or store credit that the customer presents. Store credit that a refund issues
     /// has no number yet.
     pub fn stored_value(&self) -> Option<LimitedResource> {
@@ -347,6 +352,14 @@ impl Tender {
     pub fn issued_credit(&self) -> Option<&BearerCode> {
         match self {
             Tender::StoreCredit { number, amount } if amount.is_negative() => Some(number),
+            _ => None,
+        }
+    }
+
+    /// Returns the number of the store credit that this tender spends.
+    pub fn spent_credit(&self) -> Option<&BearerCode> {
+        match self {
+            Tender::StoreCredit { number, amount } if !amount.is_negative() => Some(number),
             _ => None,
         }
     }

@@ -21,8 +21,8 @@
 use catalog::{Permission, Role, code_contains_card_data, normalize_brand};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart,
-    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PaymentMethod, PendingCardRequest,
-    Reason, Refusal, Register, Tender, TenderCommand, TenderKind, truncate_text,
+    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason, Refusal,
+    Register, Tender, TenderCommand, TenderKind, truncate_text,
 };
 use money::Money;
 
@@ -54,10 +54,7 @@ pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> 
             | DrawerCommand::ReportZ,
         ) => Ok(()),
         _ if let Some(open) = &register.cards.in_flight => Err(terminal_busy(open)),
-        Command::Tender(TenderCommand::Tender {
-            with: PaymentMethod::StandaloneCard,
-            ..
-        }) => Ok(()),
+        Command::Tender(TenderCommand::Tender { with, .. }) if with.answers_terminal() => Ok(()),
         _ if let Some(amount) = standalone_request(register) => Err(Refusal::TerminalBusy {
             amount: amount.abs(),
         }),

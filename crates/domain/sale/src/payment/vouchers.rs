@@ -100,12 +100,12 @@ pub(crate) fn spend_credit(
 pub(crate) fn credit_left(tenders: &[Tender], ctx: &Context<'_>) -> Vec<(usize, Money)> {
     let mut left = std::collections::BTreeMap::new();
     for (index, tender) in tenders.iter().enumerate() {
-        if let Tender::StoreCredit { number, amount } = tender
+        if let Some(number) = tender.spent_credit()
             && let Some(before) = ctx.queries.credit_minor(number.expose())
         {
             let (last, minor) = left.entry(number).or_insert((index, before));
             *last = index;
-            *minor = minor.saturating_sub(amount.minor()).max(0);
+            *minor = minor.saturating_sub(tender.amount().minor()).max(0);
         }
     }
 
