@@ -34,7 +34,7 @@ pub(crate) use sheets::open_sheet;
 pub(crate) mod takeover;
 
 use api::{LaneProblem, Query, RequestId};
-use model::{Command, ItemCommand, PaymentMethod, Refusal, SessionCommand, TenderCommand};
+use model::{Command, ItemCommand, Refusal, SessionCommand, TenderCommand};
 
 use crate::commands::{Action, ScreenState, command_info};
 use crate::message::{Effect, Message, Sound};

@@ -60,14 +60,13 @@ pub(super) fn handle_reply(
         (Lookup::Unused(code), Ok(_)) => {
             refused_scans::record_with_reason(model, code, "refused-scan-wrong-key")
         }
-        (Lookup::Unused(code), Err(LaneProblem::Unavailable { .. })) if model.disconnected => {
-            model.queue(Job::Unused(code))
-        }
-        (Lookup::Unused(_), Err(_)) => {}
+        (Lookup::Unused(_), Err(LaneProblem::Refused { .. })) => {}
+(Lookup::Unused(code), Err(_)) if model.disconnected => model.queue(Job::Unused(code)),
+
         (Lookup::ReturnedItem(code), Ok(QueryReply::MatchLines(lines))) => {
             returns::take_scanned(model, code, lines)
         }
-        (Lookup::ReturnedItem(code), _) => {
+        (Lookup::Unused(code) | Lookup::ReturnedItem(code), _) => {
             refused_scans::record_with_reason(model, code, "register-down-refused")
         }
     }

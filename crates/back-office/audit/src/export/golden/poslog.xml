@@ -197,7 +197,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>62</SequenceNumber>
+  <SequenceNumber>64</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -299,7 +299,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>63</SequenceNumber>
+  <SequenceNumber>65</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
@@ -720,7 +720,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>77</SequenceNumber>
+  <SequenceNumber>79</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -737,7 +737,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>79</SequenceNumber>
+  <SequenceNumber>81</SequenceNumber>
   <OperatorID>102</OperatorID>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
   <ControlTransaction>
@@ -750,7 +750,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>82</SequenceNumber>
+  <SequenceNumber>84</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>EUR</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -767,7 +767,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>83</SequenceNumber>
+  <SequenceNumber>85</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -809,7 +809,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>88</SequenceNumber>
+  <SequenceNumber>90</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -827,7 +827,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>89</SequenceNumber>
+  <SequenceNumber>91</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -843,7 +843,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>90</SequenceNumber>
+  <SequenceNumber>92</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -859,7 +859,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>110</SequenceNumber>
+  <SequenceNumber>112</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -875,7 +875,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>111</SequenceNumber>
+  <SequenceNumber>113</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -891,7 +891,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>114</SequenceNumber>
+  <SequenceNumber>116</SequenceNumber>
   <CurrencyCode>USD</CurrencyCode>
   <RetailTransaction TransactionStatus="Canceled">
    <LineItem>
@@ -928,7 +928,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>115</SequenceNumber>
+  <SequenceNumber>117</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
