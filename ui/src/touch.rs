@@ -4,7 +4,8 @@
 //! much later that comes. The screens keep such keys away from the keys that lead to them, so this rule rarely
 //! applies. It also covers what no layout can foresee, such as a list whose rows move up.
 //!
-//! On the keyboard, such a key only has to wait until its new label can have been read.
+//! On the keyboard, a key is not repeated until its new label can have been read, unless people press it quickly on
+//! purpose.
 
 use crate::commands::Action;
 use crate::message::Message;
@@ -67,14 +68,16 @@ impl Model {
         verdict
     }
 
-    /// Returns whether input from the keyboard repeats a key that cannot be undone, too soon to be a decision.
+    /// Returns whether input from the keyboard repeats a key too soon to be a decision.
     pub fn is_key_bounce(&self, message: &Message) -> bool {
         let is_repeat = |last: &Touch| {
             last.place.is_none()
                 && matches!((&last.message, message), (Message::Do(one), Message::Do(other)) if one == other)
                 && self.clock_ms < last.at_ms + READING_MS
         };
-        self.last_touch.as_ref().is_some_and(is_repeat) && self.is_final(message)
+        let is_deliberate = matches!(message, Message::Do(action) if is_repeatable(*action));
+        self.last_touch.as_ref().is_some_and(is_repeat)
+            && (self.is_final(message) || !is_deliberate)
     }
 
     pub(crate) fn remember_key(&mut self, message: &Message) {
@@ -145,4 +148,25 @@ impl Model {
             _ => false,
         }
     }
+}
+
+/// Returns whether a key of the keyboard does the same thing again when it is repeated, at no cost.
+fn is_repeatable(action: Action) -> bool {
+    matches!(
+        action,
+        Action::Submit
+            | Action::Back
+            | Action::Erase
+            | Action::Clear
+            | Action::Up
+            | Action::Down
+            | Action::Left
+            | Action::Right
+            | Action::PageUp
+            | Action::PageDown
+            | Action::NextControl
+            | Action::PreviousControl
+            | Action::VoidLine
+            | Action::Undo
+    )
 }

@@ -363,3 +363,40 @@ fn a_code_whose_key_is_dropped_or_refused_is_listed() {
         as_cashier(SALE).check_texts(&script.replace("4225", "1100"), &["!not sold: 1100"]);
     }
 }
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn no_shortcut_acts_twice_when_it_bounces() {
+    let scenes = [
+        SALE.to_owned(),
+        format!("{SALE} 200 <F12> 300 <F12>"),
+        format!("{SALE} 5 <F6> <Ctrl+Enter> 200 <F12>"),
+        format!("{SALE} 77000071 <Enter> 77000088 <Enter>"),
+    ];
+    // The void key names each line that it voids, and Undo brings them back.
+    let shortcuts = ui::commands::COMMANDS
+        .iter()
+        .filter(|row| row.key.is_some());
+    let actions = Vec::from_iter(
+        shortcuts
+            .map(|row| row.action)
+            .filter(|it| *it != ui::commands::Action::VoidLine),
+    );
+
+    for scene in &scenes {
+        for action in &actions {
+            let mut checkout = as_cashier(scene);
+            checkout.wait(1_000);
+            checkout.dispatch(Message::Do(*action));
+            let executed = checkout.lane().executed.len();
+
+            checkout.wait(150);
+            checkout.dispatch(Message::Do(*action));
+            assert_eq!(
+                checkout.lane().executed.len(),
+                executed,
+                "{action:?} after {scene}"
+            );
+        }
+    }
+}
