@@ -332,6 +332,20 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
         .and_then(|open| open.state.typed.take());
 
     let field = focused(model, &page).and_then(PageControl::field);
+
+    // The option is already highlighted, so it holds for whichever key follows its number.
+    if !matches!(action, Action::Submit | Action::Back | Action::Erase)
+        && let Some((run, field)) = typed.as_ref().zip(field)
+        && let Some(option) = run.option_of(field)
+    {
+        change_value(model, &field.id, option.value.clone());
+        // The choice may have changed what the commit key says.
+        if action != Action::Commit {
+            handle_action(model, action);
+        }
+        return;
+    }
+
     let text_field = field.filter(|field| field.kind.is_typed());
     let choice = field.filter(|field| matches!(field.kind, SheetFieldKind::Choice(_)));
     let is_only_choice = page.controls().len() == 1 && choice.is_some();
