@@ -4,11 +4,12 @@
 //! the lane is back, the customer may have paid at another register or left.
 
 use catalog::Employee;
+use model::{Command, ItemCommand};
 
 use crate::commands::ScreenState;
 use crate::input::{Input, is_label};
 use crate::message::Sound;
-
+use crate::pending::Lookup;
 use crate::state::{InFlightCommand, Job, Model, NoticeKind, OUTBOX_JOBS_MAX};
 
 /// The longest time that a payment may wait for the response to an earlier command, in milliseconds.
@@ -74,8 +75,32 @@ pub(super) fn handle_disconnect(model: &mut Model) {
     model.play_sound(Sound::Stop);
     super::lists::submit_entered_name(model);
     drop_jobs(model, may_wait);
+    if model.notice.is_none() && has_unlisted_refusal(model) {
+        report_not_accepted(model);
+    }
+
     // The queries in flight fail, so the tiles are requested again.
     model.tiles_version = None;
+}
+
+/// Returns whether a code was not sold, and the lane has yet to list it with the sale.
+fn has_unlisted_refusal(model: &Model) -> bool {
+    let is_refusal = |command: &Command| {
+        matches!(
+            command,
+            Command::Item(ItemCommand::RecordRefusedScan { .. })
+        )
+    };
+    let is_queued = |job: &Job| {
+        matches!(job, Job::Unused(_)) || matches!(job, Job::Send(command) if is_refusal(command))
+    };
+
+    model.in_flight.iter().any(|sent| is_refusal(&sent.command))
+        || model.jobs().any(is_queued)
+        || model
+            .lookups
+            .iter()
+            .any(|(_, it)| matches!(it, Lookup::Unused(_)))
 }
 
 /// Drops the queued payments if the lane took too long to respond to `sent`.

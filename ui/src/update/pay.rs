@@ -112,8 +112,8 @@ pub(super) fn request(
 
     let is_large = attempt.with.is_none() && !amounts::is_plausible(money, Some(sale.due));
     let doubt = is_large.then(|| t!(model, "confirm-cash", given = money, due = sale.due.abs()));
-    // These amounts are so common that they cannot be worth a question, even if an item has their number.
-    let is_usual = money == sale.due.abs() || suggested_cash_amounts(sale.due).contains(&money);
+    // These bills are so common that they cannot be worth a question, even if an item has their number.
+    let is_usual = suggested_cash_amounts(sale.due).contains(&money);
     let mut check = Check::new(
         attempt.label(model),
         doubt,

@@ -114,5 +114,5 @@ fn no_slip_of_the_hand_costs_money_or_leaks_a_secret() {
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn shifts_that_once_found_a_fault_pass() {
-    check_shifts([23, 99, 191, 247, 403, 487, 667, 1883]);
+    check_shifts([23, 69, 99, 191, 247, 403, 487, 667, 703, 1883]);
 }
