@@ -311,7 +311,7 @@ pub struct Model {
     /// Until when other news leaves a refusal on screen, in milliseconds since the window opened.
     pub notice_held_ms: u64,
     /// Money that the cashier has to hand over or take back. No notice or question replaces it.
-    pub reminder: Option<Reminder>,
+    pub reminders: Vec<Reminder>,
     pub payment: crate::payment::PaymentScreen,
     /// The lines that were voided since any other input, oldest first. Undo restores the last one.
     pub voided_lines: Vec<u32>,

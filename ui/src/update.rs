@@ -535,7 +535,7 @@ fn back_in_sale(model: &mut Model) {
     } else if model.selected.is_some() {
         model.selected = None;
     } else if model.notice.take().is_none() {
-        model.reminder = None;
+        model.reminders.clear();
     }
 }
 

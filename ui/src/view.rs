@@ -90,7 +90,7 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
 /// Draws the cart. The notice takes the place of its oldest lines, and an empty cart makes room for offers.
 fn show_sale(c: &mut Canvas<'_>, mut layout: ScreenLayout) {
     c.draw_surface(layout.cart);
-    layout.lines = notice::show_reminder(c, layout.lines);
+    layout.lines = notice::show_reminders(c, layout.lines);
     layout.lines = notice::show(c, layout.lines);
     cart::show(c, &layout);
 

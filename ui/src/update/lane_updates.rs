@@ -79,7 +79,7 @@ fn complete_sale(model: &mut Model, receipt: Box<Receipt>) {
     model.scroll_offset = 0.0;
     model.pending_approval = None;
     model.notice = None;
-    model.reminder = None;
+    model.reminders.clear();
     model.receipt = Some(receipt);
 }
 
@@ -319,6 +319,9 @@ fn announce_event(model: &mut Model, event: &Event) {
         Event::Cart(CartEvent::TenderVoided { .. } | CartEvent::TendersCanceled { .. }) => {
             pay::announce_removed_tenders(model)
         }
+        Event::Sale(SaleEvent::Resumed { .. }) => model.inform("notice-recalled"),
+        Event::Cart(CartEvent::CouponRemoved { .. }) => model.inform("notice-coupon-removed"),
+        Event::Cart(CartEvent::DiscountVoided { .. }) => model.inform("notice-discount-removed"),
         Event::Cart(CartEvent::CouponAdded { coupon, .. }) => {
             let coupon = coupon.clone().masked().to_string();
             model.show_info(

@@ -61,7 +61,7 @@ pub(super) fn handle_reply(
             refused_scans::record_with_reason(model, code, "refused-scan-wrong-key")
         }
         (Lookup::Unused(_), Err(LaneProblem::Refused { .. })) => {}
-(Lookup::Unused(code), Err(_)) if model.disconnected => model.queue(Job::Unused(code)),
+        (Lookup::Unused(code), Err(_)) if model.disconnected => model.queue(Job::Unused(code)),
 
         (Lookup::ReturnedItem(code), Ok(QueryReply::MatchLines(lines))) => {
             returns::take_scanned(model, code, lines)

@@ -11,10 +11,11 @@ const INFO_LIFETIME_MS: u64 = 60_000;
 const READING_TIME_MS: u64 = 2_000;
 
 impl Model {
-    /// Reminds the cashier of money for as long as a notice lasts, or until the next sale is paid.
+    /// Reminds the cashier of money for as long as a notice lasts, or until the next sale is paid. One reminder
+    /// never replaces another.
     pub(super) fn remind(&mut self, text: String) {
         let until_ms = self.clock_ms + INFO_LIFETIME_MS;
-        self.reminder = Some(Reminder { text, until_ms });
+        self.reminders.push(Reminder { text, until_ms });
     }
 
     /// Keeps a refusal on screen long enough to be read. Use it for a scan that is not listed with the sale.
@@ -40,8 +41,8 @@ impl NoticeContext {
     /// Removes the notice if the user's input has led to another screen, or if the notice is old.
     pub fn clear_if_stale(self, model: &mut Model, is_input: bool) {
         model
-            .reminder
-            .take_if(|reminder| model.clock_ms >= reminder.until_ms);
+            .reminders
+            .retain(|reminder| model.clock_ms < reminder.until_ms);
 
         let is_refusal = |notice: &Notice| notice.kind != NoticeKind::Info;
         let is_held = model.clock_ms < model.notice_held_ms && self.notice.iter().any(is_refusal);

@@ -582,9 +582,14 @@ impl<'a> Canvas<'a> {
     pub fn action_button(&mut self, rect: Rect, action: Action, kind: ButtonKind) {
         let kind = self.kind_for(action, kind);
         let row = command_info(action);
+        let label_id = match action {
+            Action::SuspendOrResume if !self.model.has_sale() => "action-recall",
+            _ => row.label_id,
+        };
+
         self.key_button(
             rect,
-            self.labeled(row.label_id).icon(row.icon).kind(kind),
+            self.labeled(label_id).icon(row.icon).kind(kind),
             action,
         );
     }

@@ -115,9 +115,11 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
             DiscountValue::Percent(rate) => c.locale().format_percent(rate),
             DiscountValue::Amount(money) => c.format_total(money),
         };
+        let mut of_rows = c.model.sale.rows.iter().flat_map(|row| &row.offers);
+        let is_given = of_rows.any(|it| it.discount_number() == Some(number));
         let label = match discount.value {
-            DiscountValue::Percent(_) => t!(c, "discount", off = off),
-            DiscountValue::Amount(_) => t!(c, "discount-not-given", off = off),
+            DiscountValue::Amount(_) if !is_given => t!(c, "discount-not-given", off = off),
+            _ => t!(c, "discount", off = off),
         };
         chips.push((label, None, Some(VoidTarget::Discount(number))));
     }

@@ -13,15 +13,23 @@ use crate::theme::{self, SPACE_L, SPACE_M};
 
 const ICON_SIZE: f32 = 22.0;
 
-/// Draws the reminder, if there is one, at the top of `rect`. Returns the area below it.
-pub fn show_reminder(c: &mut Canvas<'_>, rect: Rect) -> Rect {
-    let Some(reminder) = &c.model.reminder else {
+/// Draws the reminders, if there are any, at the top of `rect`. Returns the area below them.
+pub fn show_reminders(c: &mut Canvas<'_>, rect: Rect) -> Rect {
+    let mut texts = Vec::from_iter(c.model.reminders.iter().map(|it| it.text.clone()));
+    let mut hint = "";
+    if let Some((rate, approved)) = c.model.sale.outgrown_approval {
+        let off = c.locale().format_percent(rate);
+        texts.push(t!(c, "discount-outgrown", off = off, amount = approved));
+        hint = c.model.localize("discount-outgrown-hint");
+    }
+    if texts.is_empty() {
         return rect;
-    };
+    }
 
-    let height = show_callout(c, rect, &reminder.text, "", Tone::Good);
+    let text = texts.join(" · ");
+    let height = show_callout(c, rect, &text, hint, Tone::Warning);
     let (place, rest) = split_top(rect, height);
-    c.announce("reminder", place, &reminder.text, Live::Polite);
+    c.announce("reminder", place, &text, Live::Polite);
     rest
 }
 

@@ -22,6 +22,8 @@ pub struct Rows {
     pub rows: Vec<Row>,
     /// The offers that several rows earned together, or that apply to many rows.
     pub offers: Vec<Offer>,
+    /// A percentage that the sale has outgrown since it was approved, and the amount that it is held to.
+    pub outgrown_approval: Option<(Rate, Money)>,
 }
 
 /// One or more equal lines.
@@ -220,12 +222,13 @@ pub fn rows<'a>(
         }
     }
 
+    let mut outgrown_approval = None;
     for offer in &mut sale_wide {
         let is_covered = |row: &&Row| row.offers.iter().any(|part| part.is_same(offer));
         let covered = rows.iter().filter(is_covered);
         let bases = covered.map(|row| row.amount() + row.offer_amount(offer));
         if offer.is_capped(bases.reduce(Money::saturating_add), terms) {
-            offer.rate = None;
+            outgrown_approval = offer.rate.take().map(|rate| (rate, offer.amount));
             let parts = rows.iter_mut().flat_map(|row| &mut row.offers);
             parts
                 .filter(|part| part.is_same(offer))
@@ -247,6 +250,7 @@ pub fn rows<'a>(
     Rows {
         rows,
         offers: sale_wide,
+        outgrown_approval,
     }
 }
 

@@ -161,7 +161,7 @@ impl TestCheckout {
         if !model.entry.is_empty() {
             lines.push(format!("typed {}", model.entry.text()));
         }
-        if let Some(reminder) = &model.reminder {
+        for reminder in &model.reminders {
             lines.push(format!("Reminder: {}", reminder.text));
         }
         if let Some(notice) = &model.notice {

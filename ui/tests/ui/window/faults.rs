@@ -115,6 +115,14 @@ plays! {
         Shift+F12, 1-000001, F8, [Return items], -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +returning 1 of 1";
     a_discount_that_the_sale_no_longer_covers_says_so: "F9, [Sign out], 401, Enter, 4444, Enter, {10001}, {10010}, F6, [Whole sale], \
         [Amount], 5.00, Ctrl+Enter, -not given, F4, +$5.00 off is not given";
+    a_discount_that_is_given_never_says_otherwise: "F9, [Sign out], 401, Enter, 4444, Enter, {10010}, F6, \
+        [Amount], 1.00, Ctrl+Enter, -not given, +$1.00 off, Ctrl+Delete, +A discount was removed";
+    a_sale_that_outgrows_an_approval_says_so: "{10010}, F6, [Whole sale], [10%], Ctrl+Enter, 201, Enter, 2222, Enter, \
+        -was approved for, {10011}, +10% off was approved for";
+    every_removed_payment_is_named: "{10010}, 2.00, F12, 3.00, F12, Ctrl+Delete, Down, Ctrl+Delete, +Refund $3.00, +Refund $2.00";
+    the_hold_key_says_when_it_recalls: "{10010}, -Recall, F7, [Recall], +A sale was recalled";
+    an_option_that_its_number_has_highlighted_is_chosen: "F9, [Sign out], 401, Enter, 4444, Enter, {10001}, {10010}, \
+        10, F6, Shift+Tab, Shift+Tab, 2, Ctrl+Enter, Ctrl+Enter, +Discount 10%, F4, +Discount 10%";
     customer_savings_are_shown: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
     every_tender_can_be_reached: "{10001}, 0.11, F12, 0.22, F12, 0.33, F12, 0.44, F12, 0.55, F12, -0.11, \
         [More payments], +0.11";
@@ -198,7 +206,7 @@ fn a_calibrated_screen_has_correct_physical_sizes() {
     let mm_per_point = zoom_for_size(screen, appearance) * mm_per_pixel;
     let capital_mm = theme::FONT_SIZE_NAME * 0.711 * mm_per_point;
     assert!((capital_mm / 800.0).atan().to_degrees() * 60.0 >= 16.0);
-    for (key, least_mm) in [("Exact cash", 20.0), ("Hold", 12.0), ("Bakery", 12.0)] {
+    for (key, least_mm) in [("Exact cash", 20.0), ("Recall", 12.0), ("Bakery", 12.0)] {
         let (_, [_, top, _, bottom]) = button_bounds(&window)
             .into_iter()
             .find(|(label, _)| label == key)

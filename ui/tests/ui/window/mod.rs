@@ -407,10 +407,10 @@ fn permanent_buttons_never_move() {
     assert_eq!(before.len(), PERMANENT_BUTTONS.len(), "{before:?}");
     let assert_unmoved = |scene: &str, window: &TestWindow| {
         let now = button_bounds(window);
-        // The label of a payment key states what it will do.
+        // The labels of a payment key and of the Hold key state what they will do.
         let is_kept = |(label, place): &&(String, _)| {
             now.iter()
-                .any(|it| it.1 == *place && (it.0 == *label || label == "Cash"))
+                .any(|it| it.1 == *place && (it.0 == *label || label == "Cash" || it.0 == "Recall"))
         };
         let moved = Vec::from_iter(before.iter().filter(|button| !is_kept(button)));
         assert!(moved.is_empty(), "{scene}: {moved:?} moved or disappeared");
