@@ -874,6 +874,7 @@ payment-amount-optional = Betrag, falls nicht alles
 payment-amount-optional-refund = Erstattungsart wählen
 payment-foreign-amount = Gegebener Betrag in dieser Währung
 payment-gift-card-balance = Guthaben der Karte
+payment-eligible = Zulässig
 payment-choose-method = Zahlungsart wählen
 payment-not-an-amount = Die Eingabe ist kein Betrag. Es wurde nichts kassiert.
 payment-amount-typed = { $amount } ist eingegeben. Mit „Bar“ kassieren oder zuerst löschen.

@@ -885,6 +885,7 @@ payment-amount-optional = Amount, if not all of it
 payment-amount-optional-refund = Choose how to refund
 payment-foreign-amount = Amount tendered in this currency
 payment-gift-card-balance = Gift card balance
+payment-eligible = Eligible
 payment-choose-method = Choose a payment method
 payment-not-an-amount = That entry is not an amount. No payment was taken.
 payment-amount-typed = You entered { $amount }. Tap Cash to tender it, or clear it first.

@@ -877,6 +877,7 @@ payment-amount-optional = Importe, si no es el total
 payment-amount-optional-refund = Elija cómo reembolsar
 payment-foreign-amount = Importe entregado en esta moneda
 payment-gift-card-balance = Saldo de la tarjeta
+payment-eligible = Elegible
 payment-choose-method = Elija una forma de pago
 payment-not-an-amount = Eso no es un importe. No se cobró nada.
 payment-amount-typed = Ha introducido { $amount }. Toque Efectivo o bórrelo primero.

@@ -877,6 +877,7 @@ payment-amount-optional = Montant, si partiel
 payment-amount-optional-refund = Choisissez le mode de remboursement
 payment-foreign-amount = Montant remis dans cette devise
 payment-gift-card-balance = Solde de la carte
+payment-eligible = Admissible
 payment-choose-method = Choisissez un moyen de paiement
 payment-not-an-amount = Cette saisie n'est pas un montant. Rien n'a été encaissé.
 payment-amount-typed = Vous avez saisi { $amount }. Touchez Espèces, ou effacez d'abord.

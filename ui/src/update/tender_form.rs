@@ -61,12 +61,18 @@ impl TenderSheet {
             .amount_covering(due)
     }
 
+    /// Returns the part of the sale that the tender may pay for, if only certain items qualify.
+    fn eligible(&self, model: &Model) -> Option<Money> {
+        let eligible = model.view.as_ref()?.keys.ebt_eligible;
+        eligible.filter(|_| self.with.is_for_eligible_items())
+    }
+
     /// Returns what the form's key will do. Without an amount, the lane takes as much as the tender allows.
     fn label(&self, model: &Model, values: &FieldValues) -> Option<String> {
         let due = self.due(model)?;
         let entered = values.money(AMOUNT, due.currency(), model.locale());
         let with = self.method(values);
-        let (amount, is_known) = match (entered, self.balance, &with) {
+        let (amount, is_known) = match (entered, self.balance.or(self.eligible(model)), &with) {
             (Some(amount), ..) => (amount, true),
             _ if model.is_refund() => (model.refundable_with(&with.kind()).unwrap_or(due), true),
             (None, Some(balance), _) => (if balance < due { balance } else { due }, true),
@@ -98,6 +104,7 @@ impl Sheet for TenderSheet {
         let facts = [
             (model.balance_label_id(), due),
             ("payment-gift-card-balance", self.balance),
+            ("payment-eligible", self.eligible(model)),
         ];
         let facts = facts
             .into_iter()

@@ -14,6 +14,9 @@ pub struct Keys {
     pub refunds: Vec<RefundOption>,
     /// Whether any promotion depends on the tender.
     pub has_tender_prices: bool,
+    /// The amount that an EBT payment would cover now, if the store accepts EBT.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ebt_eligible: Option<money::Money>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -88,6 +88,11 @@ impl PaymentMethod {
         }
     }
 
+    /// Whether the law limits the payment to certain items.
+    pub fn is_for_eligible_items(&self) -> bool {
+        matches!(self, PaymentMethod::Ebt)
+    }
+
     /// Whether the payment reports what a standalone terminal has already done.
     pub fn answers_terminal(&self) -> bool {
         matches!(self, PaymentMethod::StandaloneCard)

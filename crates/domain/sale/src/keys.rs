@@ -12,6 +12,7 @@ use model::{
     Line, LineCommand, PaymentMethod, PricingCommand, Reason, RefundOption, Refusal, RefusedKey,
     Register, ReturnCommand, SessionCommand, TenderCommand, TenderKind, Totals,
 };
+use money::Money;
 
 use crate::cart::open::editable_cart;
 use crate::payment::tender::PaymentState;
@@ -52,7 +53,28 @@ pub fn keys(register: &Register, totals: Option<&Totals>, ctx: &Context<'_>) -> 
         refused: trial.refused,
         refunds,
         has_tender_prices: ctx.book.depends_on_tenders(),
+        ebt_eligible: totals
+            .and_then(|totals| ebt_eligible(register.active_register(), totals, ctx)),
     }
+}
+
+/// Returns the amount that an EBT payment would cover, which the cashier must enter on the EBT terminal first.
+fn ebt_eligible(register: &Register, totals: &Totals, ctx: &Context<'_>) -> Option<Money> {
+    let settings = ctx.settings();
+    let rule = ebt::restriction(&settings, &TenderKind::Ebt)?;
+    let cart = register
+        .cart
+        .as_ref()
+        .filter(|_| totals.total.minor() > 0)?;
+
+    let tender = if is_ordinary(cart, totals) {
+        let payable = PaymentState::preview(cart, totals, ctx).payable_amount(&TenderKind::Ebt);
+        ebt::ebt_tender(cart, totals, rule, ctx.reference, payable.ok()?)
+    } else {
+        let mut paying = PaymentState::begin(register, &TenderKind::Ebt, ctx).ok()?;
+        paying.ebt_tender(None).ok()?
+    };
+    Some(tender.amount()).filter(|amount| !amount.is_zero())
 }
 
 struct Trial<'a> {

@@ -48,6 +48,9 @@ plays! {
         "{10001}, 2.50, F6, +New price, +$2.50, +2.79, Ctrl+Enter, +Supervisor approval";
     foreign_cash_shows_the_amount_due_in_its_currency:
         "{10001}, Insert, -Foreign cash, -EBT, Escape, @euros, Insert, [Foreign cash], +2.64, 2.64, Ctrl+Enter, +Paid";
+    ebt_states_the_eligible_amount_before_it_is_taken:
+        "@points-and-ebt, {10001}, Insert, [EBT], +Eligible, +Take $2.79: EBT, Escape, Escape, 1.00, F12, Insert, [EBT], \
+         +Take $1.79: EBT, Ctrl+Enter, +Paid";
     a_receipt_line_shows_its_quantity:
         "3*4225, Enter, Shift+F12, F8, [Last receipt], +3 × Avocado";
     a_return_takes_a_scan_and_two_touches:
