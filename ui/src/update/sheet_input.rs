@@ -551,6 +551,13 @@ fn handle_scan(model: &mut Model, page: &Page, input: Input) {
                 model.entry = EntryText::of_scan(code);
                 enter::submit(model);
             }
+
+            // The notice outlasts the scan, which would otherwise clear it.
+            model.input_seq += 1;
+            model.show_info(
+                &t!(model, "notice-not-applied", what = page.title.as_str()),
+                "",
+            );
         }
         Input::Typed(text) | Input::Amount(text) if page.is_beside_sale => {
             model.warn("not-an-answer");

@@ -123,6 +123,7 @@ plays! {
     the_hold_key_says_when_it_recalls: "{10010}, -Recall, F7, [Recall], +A sale was recalled";
     an_option_that_its_number_has_highlighted_is_chosen: "F9, [Sign out], 401, Enter, 4444, Enter, {10001}, {10010}, \
         10, F6, Shift+Tab, Shift+Tab, 2, Ctrl+Enter, Ctrl+Enter, +Discount 10%, F4, +Discount 10%";
+    a_scan_names_the_form_that_it_has_closed: "{10010}, 10, F6, {10001}, +Not done: Discount";
     customer_savings_are_shown: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
     every_tender_can_be_reached: "{10001}, 0.11, F12, 0.22, F12, 0.33, F12, 0.44, F12, 0.55, F12, -0.11, \
         [More payments], +0.11";
