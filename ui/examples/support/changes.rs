@@ -132,7 +132,10 @@ impl TestLane {
             }
             "@points-and-ebt" => self.edit_settings(|settings| {
                 let rule = TenderRule {
-                    only: Some(catalog::ItemFilter::default()),
+                    only: Some(catalog::ItemFilter {
+                        items: ["10001".into()].into(),
+                        ..Default::default()
+                    }),
                     ..Default::default()
                 };
                 settings.tenders.insert(TenderKind::Ebt, rule);

@@ -49,8 +49,8 @@ plays! {
     foreign_cash_shows_the_amount_due_in_its_currency:
         "{10001}, Insert, -Foreign cash, -EBT, Escape, @euros, Insert, [Foreign cash], +2.64, 2.64, Ctrl+Enter, +Paid";
     ebt_states_the_eligible_amount_before_it_is_taken:
-        "@points-and-ebt, {10001}, Insert, [EBT], +Eligible, +Take $2.79: EBT, Escape, Escape, 1.00, F12, Insert, [EBT], \
-         +Take $1.79: EBT, Ctrl+Enter, +Paid";
+        "@points-and-ebt, {10001}, {10010}, Insert, [EBT], +Eligible, +Take $2.79: EBT, Ctrl+Enter, +$9.19, Ctrl+Delete, \
+         5.00, F12, Insert, [EBT], +Take $2.79: EBT, Ctrl+Enter, +$4.19";
     a_receipt_line_shows_its_quantity:
         "3*4225, Enter, Shift+F12, F8, [Last receipt], +3 × Avocado";
     a_return_takes_a_scan_and_two_touches:
