@@ -116,6 +116,24 @@ impl Offer {
         base.share(rate, money::Rounding::Down) > approved
     }
 
+    /// Returns whether an approved percentage of the whole sale is used up, and goods were added after those it covers.
+    fn has_left_out(&self, rows: &[Row], terms: &Terms) -> bool {
+        let mut discounts = (1..).zip(&terms.discounts);
+        let is_used_up = discounts.any(|(at, discount)| {
+            Some(at) == self.discount_number()
+                && discount.line.is_none()
+                && discount
+                    .approved
+                    .is_some_and(|approved| self.amount >= approved)
+        });
+
+        let is_sold = |row: &&Row| {
+            row.extended.minor() > 0 && !row.line.is_non_merchandise() && !row.line.detail.fee
+        };
+        let newest = rows.iter().rfind(is_sold);
+        is_used_up && newest.is_some_and(|row| row.offer_amount(self).is_zero())
+    }
+
     fn is_same(&self, other: &Offer) -> bool {
         self.id == other.id && self.is_returned == other.is_returned
     }
@@ -224,6 +242,10 @@ pub fn rows<'a>(
 
     let mut outgrown_approval = None;
     for offer in &mut sale_wide {
+        if offer.has_left_out(&rows, terms) {
+            outgrown_approval = offer.rate.map(|rate| (rate, offer.amount));
+        }
+
         let is_covered = |row: &&Row| row.offers.iter().any(|part| part.is_same(offer));
         let covered = rows.iter().filter(is_covered);
         let bases = covered.map(|row| row.amount() + row.offer_amount(offer));

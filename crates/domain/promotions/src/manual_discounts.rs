@@ -88,30 +88,76 @@ pub(crate) fn apply(
         }
 
         let promotion = book.len() + number;
-        let selected = state
-            .cells
-            .iter()
-            .map(|cell| is_selected[cell.at])
-            .collect_vec();
-        let rule = RemainderRule::LargestRemainder;
-        totals::apportion_over(state, &selected, promotion, off, rule);
-        state.record_applied(promotion, 1);
-
-        // A floor price may have reduced the discount.
-        let taken = MILLI * i128::from(now - cost(state, &is_selected));
-        debug_assert!(
-            (0..=MILLI * i128::from(off)).contains(&taken),
-            "a manual discount never takes more than was authorized"
-        );
-
-        let whole: i128 = chosen.iter().map(Line::now).sum();
-        for at in selected_lines() {
-            let line = &mut lines[at];
-            line.discounted += taken.saturating_mul(line.now()) / whole.max(1);
+        let mut taken = 0;
+        if let ManualDiscountValue::PercentUpTo(rate, _) = manual.off
+            && off < share(rate)
+        {
+            let earliest = earliest_lines(state, &is_selected, rate, off);
+            taken = take(state, &mut lines, &earliest, promotion, off);
         }
+        // Floor prices can leave part of a capped percentage for the other lines.
+        if taken < off {
+            take(state, &mut lines, &is_selected, promotion, off - taken);
+        }
+        state.record_applied(promotion, 1);
     }
 
     refused
+}
+
+/// Selects the fewest lines from the start of the basket whose percentage reaches `off`. These are the lines that a
+/// capped percentage was approved for, so a return of a later line is not worth less for it.
+fn earliest_lines(state: &State<'_>, is_selected: &[bool], rate: Rate, off: i64) -> Vec<bool> {
+    let in_order = is_selected
+        .iter()
+        .positions(|it| *it)
+        .sorted_by_key(|at| state.lines[*at].line);
+
+    let mut earliest = vec![false; is_selected.len()];
+    for at in in_order {
+        if percent_of(cost(state, &earliest), rate) >= off {
+            break;
+        }
+        earliest[at] = true;
+    }
+    earliest
+}
+
+/// Spreads `off` minor units over the selected lines. Returns how much of it their floor prices have allowed.
+fn take(
+    state: &mut State<'_>,
+    lines: &mut [Line],
+    is_selected: &[bool],
+    promotion: usize,
+    off: i64,
+) -> i64 {
+    let before = cost(state, is_selected);
+    let cells = state
+        .cells
+        .iter()
+        .map(|cell| is_selected[cell.at])
+        .collect_vec();
+    totals::apportion_over(
+        state,
+        &cells,
+        promotion,
+        off,
+        RemainderRule::LargestRemainder,
+    );
+
+    let taken = before - cost(state, is_selected);
+    debug_assert!(
+        (0..=off).contains(&taken),
+        "a manual discount never takes more than was authorized"
+    );
+
+    let selected_lines = || is_selected.iter().positions(|it| *it);
+    let whole: i128 = selected_lines().map(|at| lines[at].now()).sum();
+    for at in selected_lines() {
+        let line = &mut lines[at];
+        line.discounted += (MILLI * i128::from(taken)).saturating_mul(line.now()) / whole.max(1);
+    }
+    taken
 }
 
 /// Returns the current total of the selected lines, in minor units.

@@ -54,12 +54,27 @@ fn a_spent_store_credit_shows_what_is_left() {
 }
 
 #[test]
-fn a_discount_that_its_approval_has_capped_shows_no_percentage() {
+fn an_approved_percentage_stays_with_the_items_that_the_approver_saw() {
     let discount = "<F6> [scope=sale] [10%] [submit] 201 <Enter> 2222 <Enter>";
-    for (more, has_percentage) in [("", true), ("{10011} <Enter>", false)] {
-        let paper = as_cashier(SALE).print(&format!("@printer {discount} {more} <Shift+F12>"));
-        assert!(paper.contains("-1.18"), "{paper}");
+    for (more, has_percentage) in [("", true), ("{10011} <Enter>", true), ("3 <F3>", false)] {
+        let mut checkout = as_cashier(SALE).after(&format!("@printer {discount} {more}"));
+        assert_eq!(
+            checkout.model.sale.outgrown_approval.is_some(),
+            !more.is_empty(),
+            "{more}"
+        );
+
+        let later = checkout.model.totals().unwrap().lines.iter().skip(2);
+        assert!(
+            later
+                .flat_map(|line| &line.promotions)
+                .all(|part| part.amount.is_zero()),
+            "{more}"
+        );
+
+        let paper = checkout.print("<Shift+F12>");
         assert_eq!(paper.contains("10%"), has_percentage, "{paper}");
+        assert!(paper.contains("1.18"), "{paper}");
     }
 }
 
