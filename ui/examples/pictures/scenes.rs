@@ -15,7 +15,7 @@ pub const SIZES: [[f32; 2]; 4] = [
 ];
 
 /// The start of a scene that names no user: a sale of five items.
-const SALE: &str =
+pub const SALE: &str =
     "@cashier {10001} <Enter> {10004} <Enter> {10009} <Enter> {10005} <Enter> {10012} <Enter>";
 
 /// Each scene is a screen name and the [script](crate::support::script) that leads to that screen. A script that

@@ -17,11 +17,15 @@ fn enter_and_the_scanner_commit_no_value_on_any_screen() {
     let mut wrong = Vec::new();
     for (name, steps) in all_scenes() {
         for input in inputs {
-            let mut checkout = open_scene(0, Language::English, &steps);
-            // Only a store of its own that has been set up can import a balance.
-            if input == GIFT_CARD && !steps.starts_with("@setup") && !steps.starts_with("@chain") {
-                checkout.run_script("@gift-balance");
-            }
+            // Only a store of its own that has been set up can import a balance, and only while it is connected.
+            let can_import = !steps.starts_with("@setup") && !steps.starts_with("@chain");
+            let mut checkout = if input == GIFT_CARD && can_import {
+                TestCheckout::new()
+                    .after("@gift-balance")
+                    .start(crate::scenes::SALE, &steps)
+            } else {
+                open_scene(0, Language::English, &steps)
+            };
             checkout.lane().executed.clear();
             checkout.run_script(&format!(
                 "{input} <Enter> <Enter> @later {input} <Enter> <Enter> <Enter>"
