@@ -154,15 +154,10 @@ impl Shop {
         if was_pulled.is_some() {
             self.store.fabric.heal_all(&links);
             self.store.office.restore_wan_at(own);
-
-            // A leader has already applied its own entries, so the other register's arrive last.
-            let late = slots.iter().position(|slot| !self.store.is_led_by(slot));
-            self.books.reunite(late.unwrap_or(0) as u32);
         } else {
             self.store.fabric.cut_all(&links);
             self.store.office.cut_wan_at(own);
             self.unplugged = Some(register);
-            self.books.cut_off(Some(register as u32));
         }
     }
 
@@ -176,7 +171,7 @@ impl Shop {
             let is_connected = self.unplugged.is_none();
             match self.rng.between(1, 16) {
                 1 | 2 => self.receive(register, item).await?,
-                3 if is_connected => self.count_shelf(register, item).await?,
+                3 => self.count_shelf(register, item).await?,
                 4 | 5 if is_connected => self.take_return(register).await?,
                 6 => self.drop_cash(register).await?,
                 7 => self.change_shift(register).await?,

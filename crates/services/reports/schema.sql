@@ -102,20 +102,30 @@ CREATE TABLE report_movement (
     author TEXT NOT NULL,
     item TEXT NOT NULL,
     part BIGINT NOT NULL,
-    -- NULL for a line that moves no stock, and for a movement that turned out to be a duplicate.
+    -- NULL for a line that moves no stock, and for a movement that was corrected or is a duplicate.
     cause BIGINT,
     reference TEXT NOT NULL,
     document TEXT,
     counted BIGINT,
+    -- The remaining columns can change when an earlier movement or a correction arrives.
     unit_cost TEXT,
-    worth BYTEA,
-    -- The remaining columns can change when an earlier movement arrives.
+    worth BYTEA NOT NULL,
     milli BIGINT NOT NULL,
     on_hand BIGINT,
     PRIMARY KEY (store, item, stamp, part)
 ) /* WITHOUT ROWID */;
 CREATE INDEX report_movement_manual ON report_movement (store, day, stamp, part) WHERE cause > 1;
 CREATE INDEX report_movement_document ON report_movement (store, document) WHERE document IS NOT NULL;
+
+-- The costs of each transfer's shipped lines, as head office last stated them.
+-- distributed by store
+CREATE TABLE report_shipment (
+    store BYTEA NOT NULL,
+    number TEXT NOT NULL,
+    stamp BYTEA NOT NULL,
+    costs BYTEA NOT NULL,
+    PRIMARY KEY (store, number)
+) /* WITHOUT ROWID */;
 
 -- Drawer counts and day closes.
 -- distributed by store

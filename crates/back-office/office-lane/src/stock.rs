@@ -87,14 +87,18 @@ impl LaneOffice {
                 let event = match entry.body().ok()?.fact {
                     Fact::Register { event, .. } => event,
                     Fact::ChangeSet(set) if set.stock_import.is_some() => return None,
-                    Fact::ChangeSetDue { .. } | Fact::Salvaged { .. } => return None,
+                    Fact::ChangeSetDue { .. } | Fact::Salvaged { .. } | Fact::StockNews(_) => {
+                        return None;
+                    }
                     _ => continue,
                 };
                 items.extend(event.stock_moves().iter().map(|it| it.item.clone()));
                 match event {
                     Event::Stock(StockEvent::StockCounted { item, .. }) => items.extend([item]),
                     Event::Stock(StockEvent::StockMoved { .. }) => cached.has_increases = false,
-                    Event::Stock(StockEvent::TransferRecorded { .. }) => return None,
+                    Event::Stock(
+                        StockEvent::TransferRecorded { .. } | StockEvent::StockCorrected { .. },
+                    ) => return None,
                     _ => {}
                 }
             }

@@ -19,7 +19,7 @@ use crate::{
     CartDiscount, CartId, ClosedBooks, ClosingCount, CustomerConcern, CustomerSnapshot, Demand,
     DrawerCount, DrawerKey, KeptPrices, KitTax, LocalTime, LockReason, OfflineCardPayment,
     OpeningBalance, PostVoid, PresentedCoupon, Receipt, RefusedScan, Reservation, ReturnOrigin,
-    Risk, SaleSite, Share, ShelfCount, StockBooking, StockOperation, StockTransfer, StockValue,
+    Risk, SaleSite, Share, ShelfCount, StockBooking, StockMovement, StockOperation, StockTransfer,
     TakeoverSource, Tally, Tender, TenderKind, is_default,
 };
 
@@ -588,7 +588,7 @@ by_topic! {
 
         /// Inventory.
         Stock(StockEvent) {
-            /// Stock was delivered or adjusted.
+            /// Stock was delivered, adjusted or returned to its supplier.
             StockMoved {
                 item: ItemId,
                 /// The code that was scanned or typed.
@@ -602,12 +602,32 @@ by_topic! {
                 /// for this lot only.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 lot: Option<String>,
-                /// The cost of one delivered unit, if it was entered.
+                /// The cost of one unit that was delivered or returned to its supplier, if it was entered.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 cost: Option<UnitCost>,
-                /// The amounts that the lane booked. The local API omits them.
+                /// The day on which the movement counts. Without it, that is the calendar day of `at`.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 booked: Option<Box<StockBooking>>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// A `StockMoved` was corrected or undone. Everything that followed it is valued again.
+            StockCorrected {
+                /// The movement as it should have been.
+                movement: Box<StockMovement>,
+                /// The quantity of the version that the lane knew, in thousandths.
+                replaced_milli: i64,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// The stock of a merged item moved to its replacement, and kept its value.
+            StockMerged {
+                from: ItemId,
+                into: ItemId,
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                lot: Option<String>,
+                /// The quantity in thousandths of the item's unit.
+                milli: i64,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -621,9 +641,7 @@ by_topic! {
                 count: ShelfCount,
                 /// The stock that the lane expected, in thousandths. Late sales can make the real variance differ.
                 before_milli: Option<i64>,
-                /// The item's stock as the lane knew it, which values the variance. The local API omits it.
-                #[serde(default, skip_serializing_if = "Option::is_none")]
-                stock_before: Option<StockValue>,
+
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -632,9 +650,9 @@ by_topic! {
                 transfer: Box<StockTransfer>,
                 /// Whether this lane has just issued the transfer's number.
                 is_new: bool,
-                /// The amounts that the lane booked for each of the step's movements. The local API omits them.
-                #[serde(default, skip_serializing_if = "Vec::is_empty")]
-                booked: Vec<StockBooking>,
+/// The store's currency. Costs in any other do not count.
+currency: Currency,
+
                 by: EmployeeId,
                 at: LocalTime,
             },

@@ -187,9 +187,14 @@ impl MaskCodes for Event {
                 risk.iter_mut().for_each(|risk| risk.taken.mask_codes());
             }
             Event::Drawer(DrawerEvent::BalancesOpened { balances, .. }) => balances.mask_codes(),
-            Event::Stock(StockEvent::StockMoved { booked, .. }) => *booked = None,
-            Event::Stock(StockEvent::StockCounted { stock_before, .. }) => *stock_before = None,
-            Event::Stock(StockEvent::TransferRecorded { booked, .. }) => booked.clear(),
+
+            // A worksheet may add costs that whoever posts it has not typed.
+            Event::Stock(StockEvent::StockMoved {
+                cost,
+                booked: Some(booked),
+                ..
+            }) if booked.document.is_some() => *cost = None,
+            Event::Stock(StockEvent::StockCorrected { movement, .. }) => movement.cost = None,
             Event::Training(TrainingEvent::Training { event }) => event.mask_codes(),
             _ => {}
         }

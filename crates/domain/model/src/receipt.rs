@@ -88,7 +88,7 @@ pub struct ReceiptDetail {
     /// What is left of each store credit that was spent, by the index of its last tender.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub credit_left: Vec<(usize, Money)>,
-    /// The cost of the lines that have one, by line number. The local API omits it.
+    /// See [`Receipt::line_costs`]. The local API omits it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub costs: Vec<(u32, Vec<Option<i64>>)>,
     /// Set if someone allowed a refund to a tender other than the original one.

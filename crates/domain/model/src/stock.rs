@@ -1,7 +1,10 @@
 //! Stock movements, counts and their value.
 
 mod delivery_note;
+mod movement;
+mod ordering;
 mod transfer;
+mod valuation;
 mod value;
 
 use catalog::{DepartmentId, ItemId, Permission, TaxId};
@@ -12,11 +15,14 @@ use serde::{Deserialize, Serialize};
 use crate::accumulate::{Accumulate, accumulate_fields};
 use crate::{Event, LaneId, Line, LineTax, LocalTime, Receipt, SaleEvent, StockEvent};
 pub use delivery_note::DeliveryNoteScans;
+pub use movement::{MovementRank, StockBooking, StockMovement, StockStamp};
+pub use ordering::{DEMAND_DAYS, RecentDemand};
 pub use transfer::{
     ChainStore, StockInStore, StockTransfer, StockTransferDifference, StockTransferLine,
     StockTransferStage, StockTransferStep, TransferMove,
 };
-pub use value::{ReplayedStock, StockBooking, StockValue, UndoneDelivery};
+pub use valuation::{CostCause, CostEntry, SaleKey, Valuation, Worth, revalue};
+pub use value::StockValue;
 
 /// The item id of lines that were sold as a custom amount.
 pub const CUSTOM_AMOUNT_ID: &str = "custom-amount";
@@ -33,6 +39,12 @@ pub enum StockOperation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reference: Option<String>,
     },
+    /// Goods that go back to their supplier, who credits them. The quantity is entered as a positive number.
+    ReturnToSupplier {
+        /// A reference such as the number of the supplier's credit note.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        reference: Option<String>,
+    },
     /// A physical count. The quantity is the total on the shelf, and may be 0.
     Count,
     /// A manual adjustment. A negative quantity reduces stock.
@@ -44,7 +56,9 @@ impl StockOperation {
         match self {
             StockOperation::Receive { .. } => Permission::ReceiveStock,
             StockOperation::Count => Permission::CountStock,
-            StockOperation::Adjust { .. } => Permission::AdjustStock,
+            StockOperation::Adjust { .. } | StockOperation::ReturnToSupplier { .. } => {
+                Permission::AdjustStock
+            }
         }
     }
 }
@@ -97,13 +111,13 @@ pub struct ShelfCount {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct StockDayTotals {
-    /// The cost of the items sold, less those that were returned to stock. It includes later corrections.
+    /// The cost of the items sold, less those that were returned to stock.  
     pub cost_of_sales: i64,
     /// Losses found by counts, adjustments and short transfers. Gains are negative.
     pub shrinkage: i64,
     /// The cost of the items that were sold while their stock was not tracked. No delivery had brought them in.
     pub untracked: i64,
-    /// Deliveries from suppliers.
+    /// Deliveries from suppliers, less returns to them.
     pub received: i64,
     /// Stock that was counted or given a cost for the first time.
     pub opening: i64,
@@ -120,6 +134,18 @@ accumulate_fields! {
 }
 
 impl StockDayTotals {
+    /// Takes back totals that were added before.
+    pub fn subtract(&mut self, other: &StockDayTotals) {
+        self.cost_of_sales = self.cost_of_sales.saturating_sub(other.cost_of_sales);
+        self.shrinkage = self.shrinkage.saturating_sub(other.shrinkage);
+        self.untracked = self.untracked.saturating_sub(other.untracked);
+        self.received = self.received.saturating_sub(other.received);
+        self.opening = self.opening.saturating_sub(other.opening);
+        self.transferred_in = self.transferred_in.saturating_sub(other.transferred_in);
+        self.transferred_out = self.transferred_out.saturating_sub(other.transferred_out);
+        self.uncosted_lines = self.uncosted_lines.saturating_sub(other.uncosted_lines);
+    }
+
     /// Returns how much the value of the stock grew.
     pub fn inventory_change(&self) -> i64 {
         let gains = [
@@ -186,15 +212,23 @@ impl Line {
     /// Returns this line's stock movements. For a kit, these are movements of its components. Fees, custom
     /// amounts, account payments and returns that are not restocked have no stock movements.
     pub fn stock_moves(&self) -> Vec<StockMove<'_>> {
+        if self.detail.returned.as_ref().is_some_and(|it| !it.restock) {
+            return Vec::new();
+        }
+        self.stocked_parts()
+    }
+
+    /// Like [`Line::stock_moves`], but a return that is not restocked has movements of zero.
+    fn stocked_parts(&self) -> Vec<StockMove<'_>> {
         let detail = &self.detail;
-        let sign = match &detail.returned {
-            _ if detail.fee || detail.account.is_some() || self.is_custom_amount() => {
-                return Vec::new();
-            }
-            None => -1,
-            Some(of) if of.restock => 1,
-            Some(_) => return Vec::new(),
-        };
+        if detail.fee || detail.account.is_some() || self.is_custom_amount() {
+            return Vec::new();
+        }
+
+        let sign = detail
+            .returned
+            .as_ref()
+            .map_or(-1, |it| i128::from(it.restock));
         let held_milli = detail.package_quantity.map_or(1000, Quantity::milli);
         let milli = i128::from(self.quantity.milli()) * i128::from(held_milli) / 1000 * sign;
         let lot = if detail.by_lot {
@@ -225,8 +259,37 @@ impl Receipt {
         self.lines.iter().flat_map(Line::stock_moves)
     }
 
-    /// Returns the value of each of a line's [`Line::stock_moves`] in minor units. It is negative for a sale,
-    /// and missing if the item had no cost. A return that is not restocked has one value of 0, if it has a cost.
+    /// Returns a line's movements as they are valued. A return that is not restocked has movements of zero, which
+    /// tell whether its sale had a cost.
+    pub fn cost_entries<'a>(&self, line: &'a Line) -> Vec<(StockMove<'a>, CostEntry)> {
+        let mut entries = Vec::new();
+        if line.is_bottle_return() && line.stock_moves().is_empty() {
+            return entries;
+        }
+
+        for (part, moved) in line.stocked_parts().into_iter().enumerate() {
+            // Only a corrupt quantity can overflow, and the item then has to be recounted anyway.
+            let milli = moved.milli.clamp((-i64::MAX).into(), i64::MAX.into()) as i64;
+
+            let mut cause = CostCause::Sale(SaleKey::new(&self.id, line.number, part));
+            let mut cost = None;
+            if line.detail.returned.is_some() {
+                let elsewhere = self.line_costs(line.number).get(part).copied().flatten();
+                let sale = line.receipted_return().filter(|_| elsewhere.is_none());
+                cause =
+                    CostCause::Return(sale.map(|(id, number, _)| SaleKey::new(id, number, part)));
+                cost =
+                    elsewhere.map(|minor| UnitCost::per_unit(minor, milli, self.change.currency()));
+            }
+
+            let cost = cost.filter(|cost| milli > 0 && cost.is_valid());
+            entries.push((moved, CostEntry::new(self.day, cause, milli, cost)));
+        }
+        entries
+    }
+
+    /// Returns the value of each of a line's [`Line::stock_moves`] in minor units, for use between stores. For a sale,
+    /// it is the lane's estimate, and negative. For a return, it is the share of another store's sale.
     pub fn line_costs(&self, line: u32) -> &[Option<i64>] {
         let found = self.detail.costs.iter().find(|(number, _)| *number == line);
         found.map_or(&[], |(_, costs)| costs)
@@ -245,6 +308,29 @@ impl Event {
                 lot: lot.as_deref(),
                 milli: i128::from(*milli),
             }],
+            Event::Stock(StockEvent::StockCorrected {
+                movement,
+                replaced_milli,
+                ..
+            }) => vec![StockMove {
+                item: &movement.item,
+                lot: movement.lot.as_deref(),
+                milli: i128::from(movement.milli) - i128::from(*replaced_milli),
+            }],
+            Event::Stock(StockEvent::StockMerged {
+                from,
+                into,
+                lot,
+                milli,
+                ..
+            }) => {
+                let moves = [(from, -1), (into, 1)].map(|(item, sign)| StockMove {
+                    item,
+                    lot: lot.as_deref(),
+                    milli: i128::from(*milli) * sign,
+                });
+                moves.into()
+            }
             Event::Stock(StockEvent::TransferRecorded { transfer, .. }) => {
                 let moves = transfer.moves().into_iter().map(|moved| StockMove {
                     item: moved.item,
@@ -262,34 +348,26 @@ impl StockEvent {
     pub fn at(&self) -> LocalTime {
         let (StockEvent::StockMoved { at, .. }
         | StockEvent::StockCounted { at, .. }
+        | StockEvent::StockCorrected { at, .. }
+        | StockEvent::StockMerged { at, .. }
         | StockEvent::TransferRecorded { at, .. }) = self;
         *at
     }
 
     pub(crate) fn validate(&self) -> Result<(), InvalidData> {
-        let (cost, bookings) = match self {
-            StockEvent::StockMoved { cost, booked, .. } => {
-                (*cost, Vec::from_iter(booked.as_deref()))
-            }
-            StockEvent::StockCounted {
-                count,
-                stock_before,
-                ..
-            } => {
+        let cost = match self {
+            StockEvent::StockMoved { cost, .. } => *cost,
+            StockEvent::StockCorrected { movement, .. } => movement.cost,
+            StockEvent::StockCounted { count, .. } => {
                 let is_in_range = count.milli >= 0 && count.seen.len() <= COUNT_LANES_MAX;
-                InvalidData::unless(is_in_range, "a count is out of range")?;
-                (stock_before.and_then(|stock| stock.cost), Vec::new())
+                return InvalidData::unless(is_in_range, "a count is out of range");
             }
-            StockEvent::TransferRecorded {
-                transfer, booked, ..
-            } => {
-                transfer.validate()?;
-                (None, Vec::from_iter(booked))
-            }
+            StockEvent::StockMerged { .. } => None,
+            StockEvent::TransferRecorded { transfer, .. } => return transfer.validate(),
         };
-
-        let booked = bookings.iter().flat_map(|one| [one.previous, one.cost]);
-        let are_valid = booked.chain([cost]).flatten().all(UnitCost::is_valid);
-        InvalidData::unless(are_valid, "a cost is out of range")
+        InvalidData::unless(
+            cost.is_none_or(UnitCost::is_valid),
+            "a cost is out of range",
+        )
     }
 }

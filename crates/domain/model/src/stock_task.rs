@@ -4,7 +4,7 @@ use catalog::{DepartmentId, Item, ItemId, Permission};
 use money::UnitCost;
 use serde::{Deserialize, Serialize};
 
-use crate::{LaneId, StockOperation, StockTransferAction};
+use crate::{BusinessDay, LaneId, StockOperation, StockTransferAction};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -14,6 +14,7 @@ pub enum WorksheetKind {
     /// A count of every item in a department, or in the store.
     FullCount(Option<DepartmentId>),
     Delivery,
+    SupplierReturn,
     Transfer(StockTransferAction),
 }
 
@@ -22,6 +23,7 @@ impl WorksheetKind {
         match self {
             Self::ShelfCount | Self::FullCount(_) => Permission::CountStock,
             Self::Delivery => Permission::ReceiveStock,
+            Self::SupplierReturn => Permission::AdjustStock,
             Self::Transfer(_) => Permission::TransferStock,
         }
     }
@@ -29,6 +31,15 @@ impl WorksheetKind {
     /// Returns whether this is a count that is incomplete without the item.
     pub fn covers(&self, item: &Item) -> bool {
         matches!(self, Self::FullCount(only) if only.as_ref().is_none_or(|id| *id == item.department))
+    }
+
+    /// Returns the operation that posts the lines, if goods go between the store and a supplier.
+    pub fn supplier_operation(&self, reference: Option<String>) -> Option<StockOperation> {
+        match self {
+            Self::Delivery => Some(StockOperation::Receive { reference }),
+            Self::SupplierReturn => Some(StockOperation::ReturnToSupplier { reference }),
+            Self::ShelfCount | Self::FullCount(_) | Self::Transfer(_) => None,
+        }
     }
 
     pub fn is_count(&self) -> bool {
@@ -70,7 +81,11 @@ pub enum StockTask {
     Post {
         sheet: String,
         zeroes_uncounted: bool,
+        /// The day on which a delivery arrived or a return left, if it was not today.
+        day: Option<BusinessDay>,
     },
+    /// Restates deliveries, returns to suppliers or adjustments.
+    Correct(Vec<StockCorrection>),
     /// Compensates for the movements that one task wrote to a lane's journal.
     Undo {
         lane: LaneId,
@@ -86,4 +101,14 @@ pub struct StockTaskLine {
     /// The quantity in thousandths of the item's unit.
     pub milli: i64,
     pub cost: Option<UnitCost>,
+}
+
+/// The true figures of a [`crate::StockMovement`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StockCorrection {
+    pub document: String,
+    /// The quantity in thousandths of the item's unit, without a sign. The movement keeps its direction.
+    pub milli: i64,
+    pub cost: Option<UnitCost>,
+    pub day: BusinessDay,
 }

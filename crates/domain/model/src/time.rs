@@ -122,6 +122,21 @@ impl BusinessDay {
         self.0
     }
 
+    /// Returns the number of days since 1970-01-01.
+    pub fn number(self) -> i32 {
+        (self
+            .0
+            .duration_since(jiff::civil::date(1970, 1, 1))
+            .as_hours()
+            / 24) as i32
+    }
+
+    /// Returns the day with this [`BusinessDay::number`].
+    pub fn from_number(number: i32) -> BusinessDay {
+        let days = jiff::SignedDuration::from_hours(i64::from(number) * 24);
+        BusinessDay(jiff::civil::date(1970, 1, 1).saturating_add(days))
+    }
+
     /// Returns the day before this one.
     pub fn previous(self) -> BusinessDay {
         BusinessDay(self.0.yesterday().unwrap_or(self.0))
@@ -131,6 +146,18 @@ impl BusinessDay {
     pub fn start_utc(self) -> LocalTime {
         let since_epoch = self.0.duration_since(jiff::civil::date(1970, 1, 1));
         LocalTime::utc(u64::try_from(since_epoch.as_millis()).unwrap_or(0))
+    }
+
+    /// Returns the moment at which this day starts, given the hour at which days start and a time in the same zone.
+    pub fn start(self, hour: u8, zone: LocalTime) -> LocalTime {
+        let minutes = i64::from(hour) * 60 - i64::from(zone.offset_minutes);
+        LocalTime {
+            unix_ms: self
+                .start_utc()
+                .unix_ms
+                .saturating_add_signed(minutes * 60_000),
+            ..zone
+        }
     }
 
     /// Returns the day that is `days` later.

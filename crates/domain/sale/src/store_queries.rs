@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{Customer, CustomerId, ItemId, Reference};
 use model::{
     BusinessDay, CardRequest, Cart, ChainStore, ClosedBooks, LaneAtClose, LaneId, LimitedResource,
-    OfflineExposure, OpenSale, PromotionUses, PurchaseHistory, ReplayedStock, SoldReceipt,
-    StockTransfer, StockValue,
+    OfflineExposure, OpenSale, PromotionUses, PurchaseHistory, SoldReceipt, StockTransfer,
+    StockValue,
 };
 
 /// The part of a gift card, points or account balance that is not in this store, according to head office.
@@ -169,17 +169,6 @@ pub trait StoreQueries {
     /// Returns an item's stock. An item that is not tracked has at most a cost.
     fn stock_value(&self, _item: &ItemId) -> StockValue {
         StockValue::default()
-    }
-
-    /// Replays an item's movements without the deliveries in these entries. The opening stock in the result is the
-    /// change that leaving out the last of them makes. Returns `None` if the movements are no longer known.
-    fn stock_without(&self, _item: &ItemId, _entries: &[(LaneId, u64)]) -> Option<ReplayedStock> {
-        None
-    }
-
-    /// Returns whether a sale at this time was made between a delivery of the item and its undo.
-    fn was_cost_undone(&self, _item: &ItemId, _sold_ms: u64) -> bool {
-        false
     }
 
     /// Returns the rank of the latest count of an item or lot, or 0. See [`model::ShelfCount::replaces_ms`].

@@ -124,6 +124,8 @@ pub enum StockTaskReply {
     Done(Option<StockTask>),
     /// The worksheet with this id was started.
     Started(String),
+    /// The store no longer has the movements that have followed the one to correct.
+    TooOld,
     /// The worksheet is not known here, or is no longer open.
     Gone,
     /// Nothing was undone, because the items have been counted since.

@@ -20,7 +20,7 @@ pub(crate) use receipts::{Tag, receipt_groups};
 use serde::{Deserialize, Serialize};
 
 use crate::db::key_text;
-use crate::movements::Movement;
+use crate::movements::{Movement, ShippedCosts};
 use crate::origin::{Origin, Stamp};
 use crate::params;
 use crate::rollup::{Kind, Measures, Rollup};
@@ -49,6 +49,8 @@ pub(crate) struct Derived {
     pub rollup: Rollup,
     pub names: BTreeMap<(Kind, String), (u64, String)>,
     pub movements: Vec<Movement>,
+    /// Head office's news about the costs of transfers, by number.
+    pub shipments: Vec<(String, Stamp, ShippedCosts)>,
     pub receipts: Vec<Vec<SqlValue>>,
     pub balances: Vec<Vec<SqlValue>>,
     pub closes: Vec<Vec<SqlValue>>,
@@ -122,6 +124,7 @@ impl Derived {
             Fact::Register { event, .. } => self.add_event(state, &origin, event),
             Fact::Audit { by, action } => self.add_audit(&origin.by(by), action),
             Fact::ChangeSet(set) => self.add_import(&origin, set, parts),
+            Fact::StockNews(news) => self.add_stock_news(&origin, news),
             Fact::Admitted(certificate) => {
                 state.number = certificate.admission.number.to_string();
                 self.name(

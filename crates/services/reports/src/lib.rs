@@ -6,7 +6,7 @@
 //! - A store's rows are a function of its journals. They do not depend on how the entries were batched or
 //!   interleaved, so they can always be rebuilt, and head office's equal the store's own. The exception is
 //!   that a lane deletes receipt lines after [`LINE_DAYS`].
-//! - Amounts are copied from receipts, and amounts in different currencies are never added.
+//! - Amounts other than costs are copied from receipts, and amounts in different currencies are never added.
 //! - Every key begins with the store, so that Citus can distribute the tables.
 //! - At head office, the totals of each region and of the chain change in the same transaction as their stores'.
 //! - Like the journals, the tables identify customers only by number. Erasing a customer changes nothing here.
@@ -29,6 +29,7 @@ pub mod value;
 pub use balances::{BalanceMovement, balance_movements};
 pub use db::{ReportDb, ReportError, add_rows};
 pub use file::ReportFile;
+pub use movements::receipt_costs;
 pub use projection::{ReportBatch, clear, cursors, table_names};
 pub use pruning::{LINE_DAYS, first_kept_day};
 pub use query::lists::{audit_trail, cash_counts, day_closes, receipts, stock_movements};

@@ -1,7 +1,7 @@
 //! The columns that say which journal entry a row comes from.
 
 use ledger::{Hlc, Seq};
-use model::{BusinessDay, LaneId, LocalTime, StoreId};
+use model::{BusinessDay, LaneId, LocalTime, StockStamp, StoreId};
 
 use crate::value::{FromSqlValue, SqlValue, ToSqlValue};
 use crate::{RowSource, params, sql_row};
@@ -12,6 +12,12 @@ pub(crate) struct Stamp {
     pub hlc: Hlc,
     pub lane: LaneId,
     pub seq: Seq,
+}
+
+impl From<Stamp> for StockStamp {
+    fn from(Stamp { hlc, lane, seq }: Stamp) -> StockStamp {
+        StockStamp::from((hlc.wall_ms, hlc.counter, lane.tag(), seq))
+    }
 }
 
 impl ToSqlValue for Stamp {

@@ -160,7 +160,13 @@ fn assemble_parts(db: &dyn ReportDb, body: &EntryBody) -> Result<Vec<RecordChang
 }
 
 fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived) -> Result<()> {
-    movements::save(db, store, derived.movements, &mut derived.rollup)?;
+    movements::save(
+        db,
+        store,
+        derived.movements,
+        derived.shipments,
+        &mut derived.rollup,
+    )?;
     derived.rollup.save(db, store)?;
     let names = derived
         .names

@@ -328,6 +328,7 @@ pub enum MovementCause {
     Import,
     TransferIn,
     TransferOut,
+    SupplierReturn,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -347,6 +348,8 @@ pub struct StockMovementRow {
     pub value: Option<Money>,
     /// The number of the receipt, delivery note or transfer, or the reason for an adjustment.
     pub reference: String,
+    /// The name by which a delivery, an adjustment or a return to a supplier is corrected.
+    pub document: Option<String>,
 }
 
 /// The conditions of a search in the audit trail.

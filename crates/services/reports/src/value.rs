@@ -324,7 +324,7 @@ macro_rules! enum_values {
     };
 }
 enum_values!(ReceiptClass: 0 Sale, 1 Refund, 2 Void);
-enum_values!(MovementCause: 0 Sale, 1 Return, 2 Delivery, 3 Adjustment, 4 Count, 5 Import, 6 TransferIn, 7 TransferOut);
+enum_values!(MovementCause: 0 Sale, 1 Return, 2 Delivery, 3 Adjustment, 4 Count, 5 Import, 6 TransferIn, 7 TransferOut, 8 SupplierReturn);
 
 impl ToSqlValue for catalog::RecordSection {
     fn to_sql_value(&self) -> SqlValue {

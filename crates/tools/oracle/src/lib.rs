@@ -17,8 +17,10 @@ pub use shelf::UnitCost;
 pub use stock::DeliveryId;
 
 /// The failpoints that a comparison with the bookkeeper must catch.
-pub const BUGS: [&str; 9] = [
+pub const BUGS: [&str; 11] = [
     "undo-keeps-cost",
+    "correction-ignored",
+    "late-delivery-keeps-estimate",
     "new-price-revalues",
     "net-sales-include-vat",
     "ebt-sales-in-no-row",
@@ -66,6 +68,10 @@ pub enum Figure {
     Inventory,
     /// The amount owed to suppliers for deliveries.
     Purchases,
+    /// The part of the purchases that was entered as deliveries.
+    Delivered,
+    /// The value of the shipments to other stores, less that of those from them.
+    Shipped,
     Shrinkage,
     /// The value of stock that was on the shelf before it was tracked or had a cost.
     OpeningStock,

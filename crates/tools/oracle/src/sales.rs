@@ -1,6 +1,5 @@
 //! Sales, returns and voids.
 
-use crate::stock::SoldCost;
 use crate::{About, At, Bookkeeper, Figure, share};
 
 const MILLION: i64 = 1_000_000;
@@ -99,11 +98,12 @@ pub struct Receipt {
     pub is_void: bool,
 }
 
-/// The part of a sold line that the customer still has, and what it cost the store.
+/// The part of a sold line that the customer still has.
 #[derive(Clone, Debug)]
 pub(crate) struct Kept {
     line: Line,
-    cost: SoldCost,
+    /// The notes of the stock that it took.
+    stock: Vec<usize>,
 }
 
 impl Bookkeeper {
@@ -126,7 +126,7 @@ impl Bookkeeper {
 
             let kept = Kept {
                 line: line.clone(),
-                cost: self.sell_stock(at, line),
+                stock: self.sell_stock(at, line),
             };
             self.kept.insert((receipt.number.clone(), number), kept);
         }
@@ -203,8 +203,7 @@ impl Bookkeeper {
 
         let kept = self.kept.get_mut(&(origin.receipt.clone(), origin.line));
         let kept = kept.expect("only sold lines come back");
-        let cost = kept.cost;
-        let kept_milli = kept.line.milli;
+        let stock = kept.stock.clone();
 
         kept.line.milli -= line.milli;
         kept.line.price -= line.price;
@@ -212,7 +211,7 @@ impl Bookkeeper {
         kept.line.tax_amount -= line.tax_amount;
         kept.line.exempt -= line.exempt;
 
-        self.return_stock(at, line, cost, kept_milli);
+        self.return_stock(at, line, &stock);
     }
 
     fn note_line(&mut self, at: &At, line: &Line, sign: i64, more: &[(Figure, i64)]) {

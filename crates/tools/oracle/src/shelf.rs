@@ -1,4 +1,6 @@
-//! One item's quantity and value, according to the paperwork that has reached a desk.
+//! One item's stock card: its movements in the order in which they happened, and the value of each.
+//!
+//! The whole card is worked out again whenever a slip is added or corrected.
 
 use crate::{Figure, share};
 
@@ -13,262 +15,299 @@ impl UnitCost {
     fn of(self, milli: i64) -> i64 {
         share(self.amount, milli, self.milli)
     }
-}
 
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Stock {
-    pub milli: i64,
-    pub value: i64,
-    pub last_cost: Option<UnitCost>,
-}
-
-impl Stock {
-    pub fn at_last_cost(&self, milli: i64) -> i64 {
-        self.last_cost.map_or(0, |cost| cost.of(milli))
-    }
-
-    /// Returns the value of a change in quantity: at the average cost as far as the stock goes, and then at the last
-    /// cost.
-    pub fn value_of(&self, milli: i64) -> i64 {
-        let is_toward_zero = milli.signum() * self.milli.signum() < 0;
-        if is_toward_zero && milli.abs() >= self.milli.abs() {
-            self.at_last_cost(self.milli + milli) - self.value
-        } else if is_toward_zero || self.milli > 0 {
-            share(self.value, milli, self.milli)
-        } else {
-            self.at_last_cost(milli)
-        }
-    }
-
-    pub fn add(&mut self, milli: i64, value: i64) {
-        self.milli += milli;
-        self.value += value;
-    }
-
-    /// Sets the last cost, and returns the value that this gives to units that had none.
-    pub fn price(&mut self, cost: Option<UnitCost>) -> i64 {
-        let had_cost = self.last_cost.is_some();
-        self.last_cost = cost.or(self.last_cost);
-        if had_cost {
-            return 0;
-        }
-
-        let opening = self.at_last_cost(self.milli.max(0));
-        self.value += opening;
-        opening
-    }
-
-    /// Returns the value that a delivery at the last cost adds. If the shelf was empty, all that is left has that cost.
-    pub fn value_of_delivery(&self, milli: i64) -> i64 {
-        if self.milli > 0 {
-            self.at_last_cost(milli)
-        } else {
-            self.at_last_cost(self.milli + milli) - self.value
+    /// Returns the cost on a delivery note, which has four decimal places.
+    fn on_note(value: i64, milli: i64) -> UnitCost {
+        UnitCost {
+            amount: share(value, 100_000, milli),
+            milli: 100_000,
         }
     }
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Kind {
-    Sale,
-    /// A restocked return, with the time of its sale if that sale had a cost.
-    Return(Option<usize>),
+    /// A sale, with its net amount.
+    Sale(i64),
+    /// A return, with the note of its sale and its net amount. A damaged one has no quantity.
+    Return(usize, i64),
     Loss,
     Delivery(Option<UnitCost>),
+    /// A return to the supplier, with the credit if one was agreed.
+    SentBack(Option<UnitCost>),
     Price(UnitCost),
     /// The quantity that was found on the shelf.
     Count(i64),
-    Undo {
-        delivery: usize,
-        last_cost: Option<UnitCost>,
-        /// The correction of the write-offs since the delivery.
-        shrinkage: i64,
-    },
+    Shipment,
+    /// A shipment from another store, with the sender's cost.
+    Arrival(UnitCost),
+    /// The part of an arrival that was missing.
+    Shortage(UnitCost),
 }
 
-/// A record of one movement, with the amounts that its register worked out.
+/// A record of one movement.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Slip {
-    /// The number of the note that was made for it, which serves as its time.
-    pub time: usize,
+    /// The number of the note that holds its amounts.
+    pub note: usize,
     pub kind: Kind,
     pub milli: i64,
-    /// The value of the units.
-    pub value: i64,
-    /// The change in the value of the other units.
-    pub revalued: i64,
 }
 
-/// An amount that follows from filing a slip, and the time of the slip on whose day it counts.
-pub(crate) type Finding = (usize, Figure, i64);
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Shelf {
-    pub is_tracked: bool,
-    pub stock: Stock,
-    /// The slips in the order in which they arrived, each with the stock before it.
-    slips: Vec<(Slip, Stock)>,
+/// Some units and their value, both positive.
+#[derive(Clone, Copy, Debug, Default)]
+struct Batch {
+    milli: i64,
+    value: i64,
 }
 
-impl Shelf {
-    pub fn file(&mut self, slip: Slip) -> Vec<Finding> {
-        let is_price = |slip: &Slip| matches!(slip.kind, Kind::Price(_));
-        let is_newer = |(other, _): &(Slip, Stock)| is_price(other) && other.time > slip.time;
-        if is_price(&slip) && self.slips.iter().any(is_newer) {
-            return Vec::new();
+impl Batch {
+    /// Removes up to `milli`, with their share of the value.
+    fn take(&mut self, milli: i64) -> Batch {
+        let milli = milli.min(self.milli);
+        if milli == 0 {
+            return Batch::default();
         }
 
-        let is_first = !self.is_tracked;
-        self.is_tracked |= matches!(slip.kind, Kind::Delivery(_) | Kind::Loss | Kind::Count(_));
-        self.slips.push((slip, self.stock));
+        let value = share(self.value, milli, self.milli);
+        self.milli -= milli;
+        self.value -= value;
+        Batch { milli, value }
+    }
 
-        let mut findings = Vec::new();
-        let mut find = |time, figure, amount, value| {
-            findings.extend([(time, figure, amount), (time, Figure::Inventory, value)]);
+    fn add(&mut self, more: Batch) {
+        self.milli += more.milli;
+        self.value += more.value;
+    }
+}
+
+/// The bookkeeper's workings for one slip.
+#[derive(Clone, Debug, Default)]
+struct Working {
+    milli: i64,
+    /// The value by which the slip changes the stock.
+    value: i64,
+    has_cost: bool,
+    opening: i64,
+    is_untracked: bool,
+    /// Whether it brings in units that never had a cost.
+    is_found: bool,
+    /// The units that left and have a final cost, less those that came back.
+    supplied: Batch,
+    /// The units that left before they had arrived, at an estimated cost.
+    owed: Batch,
+}
+
+#[derive(Default)]
+pub(crate) struct Card {
+    pub is_tracked: bool,
+    shelf: Batch,
+    last_cost: Option<UnitCost>,
+    /// The cost of the last units, if they were lost and the shelf has been empty since.
+    lost: Option<UnitCost>,
+    workings: Vec<Working>,
+}
+
+impl Card {
+    pub fn of(slips: &[Slip]) -> Card {
+        let mut card = Card::default();
+        for slip in slips {
+            let working = card.work_out(slip, slips);
+            card.workings.push(working);
+        }
+        card
+    }
+
+    /// Returns the quantity and the value of the stock.
+    pub fn stock(&self) -> (i64, i64) {
+        let mut owed = Batch::default();
+        self.workings.iter().for_each(|it| owed.add(it.owed));
+        (self.shelf.milli - owed.milli, self.shelf.value - owed.value)
+    }
+
+    fn at_last_cost(&self, milli: i64) -> i64 {
+        self.last_cost.map_or(0, |cost| cost.of(milli))
+    }
+
+    fn work_out(&mut self, slip: &Slip, slips: &[Slip]) -> Working {
+        let mut working = Working {
+            milli: slip.milli,
+            ..Working::default()
         };
 
-        let opening = match slip.kind {
-            Kind::Delivery(cost) => self.stock.price(cost),
-            Kind::Price(cost) => self.stock.price(Some(cost)),
-            Kind::Undo { last_cost, .. } => {
-                self.stock.last_cost = last_cost;
-                0
+        let new_cost = match slip.kind {
+            Kind::Price(cost) | Kind::Arrival(cost) => Some(cost),
+            Kind::Delivery(cost) if slip.milli > 0 => cost,
+            Kind::SentBack(cost) if slip.milli < 0 && self.last_cost.is_none() => cost,
+            _ => None,
+        };
+        if let Some(cost) = new_cost
+            && self.last_cost.replace(cost).is_none()
+        {
+            working.opening = cost.of(self.shelf.milli);
+            self.shelf.value += working.opening;
+        }
+        working.has_cost = self.last_cost.is_some();
+
+        if let Kind::Count(found) = slip.kind {
+            working.milli = found - self.stock().0;
+            working.is_found = !self.is_tracked;
+        }
+        self.is_tracked |= !matches!(slip.kind, Kind::Sale(_) | Kind::Return(..) | Kind::Price(_));
+        working.is_untracked = !self.is_tracked;
+
+        let milli = working.milli;
+        match slip.kind {
+            Kind::Return(sale, _) => {
+                let sale = slips.iter().position(|it| it.note == sale);
+                self.take_back(&mut working, sale.expect("a sale precedes its return"));
             }
-            _ => 0,
+            _ if working.is_untracked => {
+                working.value = self.at_last_cost(milli);
+                working.supplied = Batch {
+                    milli: -milli,
+                    value: -working.value,
+                };
+            }
+            Kind::Delivery(_) | Kind::Arrival(_) if working.has_cost => {
+                working.value = self.at_last_cost(milli);
+                self.put_at_cost(milli, working.value);
+            }
+            Kind::SentBack(credit) => self.remove(&mut working, credit),
+            Kind::Shortage(cost) => self.remove(&mut working, Some(cost)),
+            Kind::Shipment if working.has_cost && self.shelf.milli > -milli => {
+                let average = self.shelf.clone().take(-milli).value;
+                self.remove(&mut working, Some(UnitCost::on_note(average, -milli)));
+            }
+            _ if milli < 0 => self.remove(&mut working, None),
+            _ => working.value = self.put_at_average(milli),
+        }
+
+        let Batch { milli, value } = working.supplied;
+        let is_loss = matches!(slip.kind, Kind::Loss | Kind::Count(_) | Kind::Shortage(_));
+        if self.shelf.milli > 0 {
+            self.lost = None;
+        } else if is_loss && milli > 0 {
+            self.lost = working.has_cost.then(|| UnitCost::on_note(value, milli));
+        }
+        working
+    }
+
+    /// Takes units off the shelf. The last ones take all of its value, whatever their own `cost`.
+    fn remove(&mut self, working: &mut Working, cost: Option<UnitCost>) {
+        let milli = -working.milli;
+        working.supplied = match cost {
+            Some(cost) if milli < self.shelf.milli => {
+                let value = cost.of(milli).min(self.shelf.value);
+                self.shelf.milli -= milli;
+                self.shelf.value -= value;
+                Batch { milli, value }
+            }
+            _ => self.shelf.take(milli),
         };
-        find(slip.time, Figure::OpeningStock, opening, opening);
+
+        let milli = milli - working.supplied.milli;
+        let value = self.at_last_cost(milli);
+        working.owed = Batch { milli, value };
+        working.value = -working.supplied.value - value;
+    }
+
+    /// Takes in units with a known value. They first go to those who took units before any had arrived.
+    fn put_at_cost(&mut self, milli: i64, value: i64) {
+        let mut arrived = Batch { milli, value };
+        for earlier in &mut self.workings {
+            let real = arrived.take(earlier.owed.milli);
+            let estimate = earlier.owed.take(real.milli);
+            earlier.supplied.add(real);
+            earlier.value += estimate.value - real.value;
+            earlier.has_cost |= real.milli > 0;
+        }
+        self.shelf.add(arrived);
+    }
+
+    /// Takes in units without a value of their own, and returns the value that they get.
+    fn put_at_average(&mut self, mut milli: i64) -> i64 {
+        let mut covered = 0;
+        for earlier in &mut self.workings {
+            let estimate = earlier.owed.take(milli);
+            earlier.supplied.add(estimate);
+            milli -= estimate.milli;
+            covered += estimate.value;
+        }
+
+        let value = match self.shelf.milli {
+            0 => self
+                .lost
+                .map_or(self.at_last_cost(milli), |cost| cost.of(milli)),
+            on_shelf => share(self.shelf.value, milli, on_shelf),
+        };
+        self.shelf.add(Batch { milli, value });
+        covered + value
+    }
+
+    fn take_back(&mut self, working: &mut Working, sale: usize) {
+        let sale = &mut self.workings[sale];
+        let never_arrived = sale.owed.take(working.milli);
+        let rest = sale.supplied.take(working.milli - never_arrived.milli);
+        let had_cost = sale.has_cost;
+        working.value = never_arrived.value + rest.value;
+
+        if working.is_untracked || working.milli == 0 {
+            working.has_cost = had_cost;
+        } else if had_cost {
+            self.put_at_cost(rest.milli, rest.value);
+        } else {
+            working.value = self.put_at_average(rest.milli);
+            working.is_found = true;
+            working.has_cost = false;
+        }
+    }
+
+    /// Returns the amounts of the slip at `position`.
+    pub fn amounts(&self, position: usize, slip: &Slip) -> Vec<(Figure, i64)> {
+        let working = &self.workings[position];
+        let Working { value, opening, .. } = *working;
+        let mut amounts = vec![
+            (Figure::Inventory, value + opening),
+            (Figure::OpeningStock, opening),
+        ];
 
         // Items that are sold before they are tracked came from deliveries that nobody entered.
-        if !self.is_tracked {
-            find(slip.time, Figure::Purchases, -slip.value, -slip.value);
-            return findings;
+        if working.is_untracked {
+            amounts.extend([(Figure::Inventory, -value), (Figure::Purchases, -value)]);
+        }
+        if let Kind::Sale(net) | Kind::Return(_, net) = slip.kind
+            && working.has_cost
+        {
+            amounts.push((Figure::CostedNet, net));
         }
 
-        let mut milli = slip.milli;
-        if let Kind::Count(found) = slip.kind {
-            milli = found - self.milli_before(slip.time);
-            let value = self.stock.value_of(milli);
-            self.stock.add(milli, value);
-            if is_first {
-                find(slip.time, Figure::OpeningStock, value, value);
-            } else {
-                find(slip.time, Figure::Shrinkage, -value, value);
+        match slip.kind {
+            _ if working.is_found => amounts.push((Figure::OpeningStock, value)),
+            Kind::Sale(_) | Kind::Return(..) => amounts.push((Figure::Cost, -value)),
+            Kind::Loss | Kind::Count(_) | Kind::Shortage(_) => {
+                amounts.push((Figure::Shrinkage, -value));
             }
-        }
-        self.stock.add(slip.milli, slip.value + slip.revalued);
-
-        // A later count has already included a movement that arrives after it.
-        let counts = (self.slips.iter()).filter(|(other, _)| matches!(other.kind, Kind::Count(_)));
-        let times = counts.map(|(count, _)| count.time);
-        if let Some(time) = times.filter(|time| *time > slip.time).min() {
-            let value = match slip.kind {
-                Kind::Count(_) => self.stock.value_of(-milli),
-                _ => -slip.value,
-            };
-            self.stock.add(-milli, value);
-            find(time, Figure::Shrinkage, -value, value);
-        }
-        findings
-    }
-
-    /// Returns the quantity that was on the shelf at some time.
-    fn milli_before(&self, time: usize) -> i64 {
-        let mut earlier = Vec::from_iter(self.slips.iter().map(|(slip, _)| slip));
-        earlier.retain(|slip| slip.time < time);
-        earlier.sort_by_key(|slip| slip.time);
-
-        let mut milli = None;
-        for slip in earlier {
-            milli = match slip.kind {
-                Kind::Count(found) => Some(found),
-                Kind::Delivery(_) | Kind::Loss => Some(milli.unwrap_or(0) + slip.milli),
-                _ => milli.map(|milli| milli + slip.milli),
-            };
-        }
-        milli.unwrap_or(0)
-    }
-
-    /// Returns the position and the slip of the movement with this time.
-    pub fn find(&self, time: usize) -> (usize, Slip) {
-        let position = self.slips.iter().position(|(slip, _)| slip.time == time);
-        let position = position.expect("the register knows of the movement");
-        (position, self.slips[position].0)
-    }
-
-    /// Returns the times of each undone delivery and of its undo.
-    pub fn undone(&self) -> impl Iterator<Item = (usize, usize)> {
-        self.slips.iter().filter_map(|(slip, _)| match slip.kind {
-            Kind::Undo { delivery, .. } => Some((delivery, slip.time)),
-            _ => None,
-        })
-    }
-
-    /// Returns the stock as it would be without a delivery, and the changes in opening stock and shrinkage.
-    pub fn without(&self, delivery: usize) -> (Stock, i64, i64) {
-        let (mut start, slip) = self.find(delivery);
-        let undone = Vec::from_iter(self.undone());
-        for (other, undo) in undone.iter().rev() {
-            if self.find(*undo).0 > start {
-                start = start.min(self.find(*other).0);
+            Kind::Delivery(_) => {
+                amounts.extend([(Figure::Purchases, value), (Figure::Delivered, value)])
             }
+            Kind::SentBack(credit) => {
+                let credit = credit.map_or(value, |credit| credit.of(slip.milli));
+                amounts.extend([
+                    (Figure::Purchases, credit),
+                    (Figure::Shrinkage, credit - value),
+                ]);
+            }
+            Kind::Arrival(_) => amounts.push((Figure::Shipped, -value)),
+            Kind::Shipment => {
+                let billed = UnitCost::on_note(-value, -slip.milli).of(-slip.milli);
+                amounts.extend([
+                    (Figure::Shipped, billed),
+                    (Figure::Shrinkage, -value - billed),
+                ]);
+            }
+            Kind::Price(_) => {}
         }
-
-        let mut left_out = Vec::from_iter(undone.iter().map(|(other, _)| *other));
-        let (_, opening_with, _) = self.replay(start, &left_out);
-        left_out.push(delivery);
-        let (mut stock, opening, lost) = self.replay(start, &left_out);
-
-        // A count from across a partition may have changed the quantity.
-        let variance = self.stock.milli - slip.milli - stock.milli;
-        stock.add(variance, stock.value_of(variance));
-
-        let written_off = self.slips[start..].iter().map(|(slip, _)| match slip.kind {
-            Kind::Loss => -slip.value,
-            Kind::Undo { shrinkage, .. } => shrinkage,
-            _ => 0,
-        });
-        (
-            stock,
-            opening - opening_with,
-            lost - written_off.sum::<i64>(),
-        )
-    }
-
-    /// Values the movements from `start` on again. Returns the stock, the opening stock that they gave a value, and
-    /// the value of the write-offs.
-    fn replay(&self, start: usize, left_out: &[usize]) -> (Stock, i64, i64) {
-        let mut stock = self.slips[start].1;
-        let mut opening = 0;
-        let mut lost = 0;
-        let mut sales = std::collections::BTreeMap::<usize, Stock>::new();
-
-        for (slip, _) in &self.slips[start..] {
-            let value = match slip.kind {
-                _ if left_out.contains(&slip.time) => continue,
-                Kind::Undo { .. } | Kind::Count(_) => continue,
-                Kind::Price(cost) => {
-                    opening += stock.price(Some(cost));
-                    continue;
-                }
-                Kind::Delivery(cost) => {
-                    opening += stock.price(cost);
-                    stock.value_of_delivery(slip.milli)
-                }
-                Kind::Return(Some(sold)) => {
-                    (sales.get(&sold)).map_or(slip.value, |then| -then.value_of(-slip.milli))
-                }
-                Kind::Loss => {
-                    let value = stock.value_of(slip.milli);
-                    lost -= value;
-                    value
-                }
-                Kind::Sale | Kind::Return(None) => {
-                    sales.insert(slip.time, stock);
-                    stock.value_of(slip.milli)
-                }
-            };
-            stock.add(slip.milli, value);
-        }
-        (stock, opening, lost)
+        amounts
     }
 }

@@ -1,83 +1,46 @@
-//! Deliveries, counts and the cost of what is sold.
+//! Deliveries, counts, transfers and the cost of what is sold.
 //!
-//! A register values a movement from the paperwork that it has. During a partition, each side has only its own.
-//! Afterward, the bookkeeper files the slips of one side and then those of the other.
+//! Only the order in which things happened matters. The bookkeeper hears nothing of partitions, or of the order in
+//! which a store learns of its registers' entries.
 
 use std::collections::BTreeMap;
 
-use crate::shelf::{Kind, Shelf, Slip};
-use crate::{About, At, Bookkeeper, Figure, Line, UnitCost, share};
+use crate::shelf::{Card, Kind, Slip};
+use crate::{About, At, Bookkeeper, Line, UnitCost, share};
 
-/// Identifies a delivery, so that it can be undone.
+/// Identifies a delivery, a return to the supplier or an arrival, so that it can be corrected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeliveryId(String, usize);
 
-/// The cost that a sold line booked.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct SoldCost {
-    time: usize,
-    milli: i64,
-    /// `None` if the item had no cost.
-    amount: Option<i64>,
-}
-
-/// The paperwork on one side of a partition.
-#[derive(Clone, Debug)]
-struct Side {
-    shelves: BTreeMap<String, Shelf>,
-    unfiled: Vec<(String, Slip)>,
-}
-
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Stockroom {
-    shelves: BTreeMap<String, Shelf>,
+    slips: BTreeMap<String, Vec<Slip>>,
     departments: BTreeMap<String, String>,
-    /// The register that is cut off, the side of the others, and its own.
-    partition: Option<(u32, [Side; 2])>,
+    /// The components of each kit, with the quantity in one kit.
+    kits: BTreeMap<String, Vec<(String, i64)>>,
 }
 
 impl Bookkeeper {
-    /// Separates a register from the others. `None` reunites them, and that register catches up.
-    pub fn cut_off(&mut self, register: Option<u32>) {
-        if let Some((cut_off, _)) = self.stock.partition {
-            self.reunite(cut_off);
-        }
-
-        let side = || Side {
-            shelves: self.stock.shelves.clone(),
-            unfiled: Vec::new(),
-        };
-        self.stock.partition = register.map(|register| (register, [side(), side()]));
-    }
-
-    /// Ends a partition. The paperwork from the side of the register `late` arrives last.
-    pub fn reunite(&mut self, late: u32) {
-        let (cut_off, mut sides) = self.stock.partition.take().expect("a register is cut off");
-        if late != cut_off {
-            sides.reverse();
-        }
-
-        for (item, slip) in sides.into_iter().flat_map(|side| side.unfiled) {
-            self.file(item, slip);
-        }
-    }
-
-    /// Names an item's department, to which corrections of its cost belong.
+    /// Names an item's department.
     pub fn shelve(&mut self, item: &str, department: &str) {
         (self.stock.departments).insert(item.to_owned(), department.to_owned());
     }
 
-    /// Returns the quantity and the value of an item's stock, or `None` if it is not tracked. During a partition,
-    /// they are those from before it.
+    /// Declares that selling one `kit` takes these quantities of other items.
+    pub fn bundle(&mut self, kit: &str, parts: &[(&str, i64)]) {
+        let parts = parts.iter().map(|&(item, milli)| (item.to_owned(), milli));
+        self.stock.kits.insert(kit.to_owned(), parts.collect());
+    }
+
+    /// Returns the quantity and the value of an item's stock, or `None` if it is not tracked.
     pub fn on_hand(&self, item: &str) -> Option<(i64, i64)> {
-        let shelf = self.stock.shelves.get(item)?;
-        (shelf.is_tracked).then_some((shelf.stock.milli, shelf.stock.value))
+        let card = Card::of(self.stock.slips.get(item)?);
+        card.is_tracked.then(|| card.stock())
     }
 
     /// Notes a supplier's new price.
     pub fn new_price(&mut self, at: &At, item: &str, cost: UnitCost) {
-        let slip = self.slip(Kind::Price(cost), 0, 0);
-        self.move_stock(at, item, slip, &[]);
+        self.file(at, item, Kind::Price(cost), 0);
     }
 
     /// Notes a delivery as it was entered. Without a cost, it has the last one.
@@ -88,153 +51,157 @@ impl Bookkeeper {
         milli: i64,
         cost: Option<UnitCost>,
     ) -> DeliveryId {
-        let mut stock = self.shelf(at, item).stock;
-        stock.price(cost);
-
-        let billed = stock.at_last_cost(milli);
-        let slip = Slip {
-            revalued: stock.value_of_delivery(milli) - billed,
-            ..self.slip(Kind::Delivery(cost), milli, billed)
-        };
-        let amounts = [(Figure::Purchases, billed), (Figure::Cost, -slip.revalued)];
-        self.move_stock(at, item, slip, &amounts);
-        DeliveryId(item.to_owned(), slip.time)
+        self.file(at, item, Kind::Delivery(cost), milli)
     }
 
-    /// Takes back a delivery. The rest of the stock is worth what it would be without that delivery.
-    pub fn undo(&mut self, at: &At, DeliveryId(item, delivery): &DeliveryId) {
-        let shelf = self.shelf(at, item);
-        let (_, original) = shelf.find(*delivery);
-        let (without, opening, shrinkage) = shelf.without(*delivery);
-        let revalued = without.value - (shelf.stock.value - original.value);
+    /// Notes a delivery that arrived before the store opened on the day of `at`, and that nobody entered then.
+    pub fn deliver_late(&mut self, at: &At, item: &str, milli: i64, cost: UnitCost) -> DeliveryId {
+        let id = self.deliver(at, item, milli, Some(cost));
 
-        let kind = Kind::Undo {
-            delivery: *delivery,
-            last_cost: without.last_cost,
-            shrinkage,
+        let slips = self.stock.slips.entry(item.to_owned()).or_default();
+        let slip = slips.pop().expect("the slip was just filed");
+        let is_earlier = |other: &Slip| {
+            let other = &self.notes[other.note].at;
+            (&other.day, other.hour) <= (&at.day, at.hour)
         };
-        let slip = Slip {
-            revalued,
-            ..self.slip(kind, -original.milli, -original.value)
+        slips.insert(slips.partition_point(is_earlier), slip);
+        self.work_out(item);
+        id
+    }
+
+    /// Notes units that went back to the supplier, who credits `cost` or else what they cost on average.
+    pub fn send_back(
+        &mut self,
+        at: &At,
+        item: &str,
+        milli: i64,
+        cost: Option<UnitCost>,
+    ) -> DeliveryId {
+        self.file(at, item, Kind::SentBack(cost), -milli)
+    }
+
+    /// Replaces the quantity and the cost of a delivery or a return to the supplier with the true ones.
+    pub fn correct(
+        &mut self,
+        DeliveryId(item, note): &DeliveryId,
+        milli: i64,
+        cost: Option<UnitCost>,
+    ) {
+        let mut slips = self.stock.slips.get_mut(item).into_iter().flatten();
+        let slip = slips
+            .find(|slip| slip.note == *note)
+            .expect("the slip was filed");
+        (slip.kind, slip.milli) = match slip.kind {
+            Kind::SentBack(_) => (Kind::SentBack(cost), -milli),
+            _ => (Kind::Delivery(cost), milli),
         };
-        let amounts = [
-            (Figure::Purchases, -original.value),
-            (Figure::OpeningStock, opening),
-            (Figure::Shrinkage, shrinkage),
-            (Figure::Cost, opening - revalued - shrinkage),
-        ];
-        self.move_stock(at, item, slip, &amounts);
+        self.work_out(item);
+    }
+
+    /// Notes units that were shipped to another store.
+    pub fn ship(&mut self, at: &At, item: &str, milli: i64) {
+        self.file(at, item, Kind::Shipment, -milli);
+    }
+
+    /// Notes a shipment from another store, of which `missing_milli` did not arrive.
+    pub fn take_in(
+        &mut self,
+        at: &At,
+        item: &str,
+        milli: i64,
+        missing_milli: i64,
+        cost: UnitCost,
+    ) -> DeliveryId {
+        let id = self.file(at, item, Kind::Arrival(cost), milli);
+        self.file(at, item, Kind::Shortage(cost), -missing_milli);
+        id
+    }
+
+    /// Notes that the sender of a shipment has corrected its cost.
+    pub fn correct_arrival(&mut self, DeliveryId(item, note): &DeliveryId, cost: UnitCost) {
+        for slip in self.stock.slips.get_mut(item).into_iter().flatten() {
+            if slip.note == *note {
+                slip.kind = Kind::Arrival(cost);
+            } else if slip.note == note + 1 {
+                slip.kind = Kind::Shortage(cost);
+            }
+        }
+        self.work_out(item);
     }
 
     /// Notes the quantity that someone found on the shelf.
     pub fn count_stock(&mut self, at: &At, item: &str, milli: i64) {
-        let slip = self.slip(Kind::Count(milli), 0, 0);
-        self.move_stock(at, item, slip, &[]);
+        self.file(at, item, Kind::Count(milli), 0);
     }
 
     /// Notes units that were broken or spoiled.
     pub fn write_off(&mut self, at: &At, item: &str, milli: i64) {
-        let value = self.shelf(at, item).stock.value_of(-milli);
-        let slip = self.slip(Kind::Loss, -milli, value);
-        self.move_stock(at, item, slip, &[(Figure::Shrinkage, -value)]);
+        self.file(at, item, Kind::Loss, -milli);
     }
 
-    pub(crate) fn sell_stock(&mut self, at: &At, line: &Line) -> SoldCost {
+    /// Returns the stock that a line consists of: each item, its quantity and its equal share of the net amount.
+    fn parts(&self, line: &Line) -> Vec<(String, i64, i64)> {
+        let whole = vec![(line.item.clone(), 1000)];
+        let parts = self.stock.kits.get(&line.item).unwrap_or(&whole);
+
+        let up_to = |count: usize| share(line.net(), count as i64, parts.len() as i64);
+        let parts = parts.iter().enumerate().map(|(at, (item, each))| {
+            (
+                item.clone(),
+                line.milli * each / 1000,
+                up_to(at + 1) - up_to(at),
+            )
+        });
+        parts.collect()
+    }
+
+    /// Takes a line out of stock, and returns the note of each of its parts.
+    pub(crate) fn sell_stock(&mut self, at: &At, line: &Line) -> Vec<usize> {
         self.shelve(&line.item, &line.department);
-
-        let stock = self.shelf(at, &line.item).stock;
-        let slip = self.slip(Kind::Sale, -line.milli, stock.value_of(-line.milli));
-        let costed = stock.last_cost.map_or(0, |_| line.net());
-        let amounts = [(Figure::Cost, -slip.value), (Figure::CostedNet, costed)];
-        self.move_stock(at, &line.item, slip, &amounts);
-
-        SoldCost {
-            time: slip.time,
-            milli: line.milli,
-            amount: stock.last_cost.map(|_| -slip.value),
-        }
+        let parts = self.parts(line).into_iter();
+        let notes = parts
+            .map(|(item, milli, net)| self.file_as(at, &line.item, &item, Kind::Sale(net), -milli));
+        notes.collect()
     }
 
-    /// Takes back the cost of returned units, of which the customer had `kept_milli`.
-    pub(crate) fn return_stock(&mut self, at: &At, line: &Line, sold: SoldCost, kept_milli: i64) {
-        let before = sold.milli - kept_milli;
-        let up_to = |cost, milli| share(cost, milli, sold.milli);
-        let mut cost =
-            (sold.amount).map(|cost| up_to(cost, before + line.milli) - up_to(cost, before));
-
+    pub(crate) fn return_stock(&mut self, at: &At, line: &Line, sold: &[usize]) {
         let is_restocked = line.returned.as_ref().is_some_and(|it| it.is_restocked);
-        let shelf = self.shelf(at, &line.item);
-        // An undo has already corrected the cost of the sales since its delivery.
-        let is_corrected = shelf
-            .undone()
-            .any(|(from, until)| (from..until).contains(&sold.time));
-        if is_restocked && (is_corrected || cost.is_none()) {
-            cost = (shelf.stock.last_cost).map(|_| shelf.stock.value_of(line.milli));
-        }
-
-        let kind = Kind::Return(sold.amount.and(cost).map(|_| sold.time));
-        let slip = self.slip(kind, line.milli, cost.unwrap_or(0));
-        let costed = (Figure::CostedNet, cost.map_or(0, |_| -line.net()));
-        if is_restocked {
-            self.move_stock(at, &line.item, slip, &[costed, (Figure::Cost, -slip.value)]);
-        } else {
-            self.note(at, self.about_item(&line.item), &[costed]);
+        for ((item, milli, net), sale) in self.parts(line).into_iter().zip(sold) {
+            let milli = if is_restocked { milli } else { 0 };
+            self.file_as(at, &line.item, &item, Kind::Return(*sale, -net), milli);
         }
     }
 
-    fn slip(&self, kind: Kind, milli: i64, value: i64) -> Slip {
-        Slip {
-            time: self.notes.len(),
-            kind,
-            milli,
-            value,
-            revalued: 0,
-        }
+    fn file(&mut self, at: &At, item: &str, kind: Kind, milli: i64) -> DeliveryId {
+        DeliveryId(item.to_owned(), self.file_as(at, item, item, kind, milli))
     }
 
-    fn side(&mut self, at: &At) -> Option<&mut Side> {
-        let (cut_off, sides) = self.stock.partition.as_mut()?;
-        Some(&mut sides[usize::from(at.register == *cut_off)])
-    }
-
-    /// Returns an item's shelf as a register knows it.
-    fn shelf(&mut self, at: &At, item: &str) -> &mut Shelf {
-        let shelves = match &mut self.stock.partition {
-            Some((cut_off, sides)) => &mut sides[usize::from(at.register == *cut_off)].shelves,
-            None => &mut self.stock.shelves,
-        };
-        shelves.entry(item.to_owned()).or_default()
-    }
-
-    fn about_item(&self, item: &str) -> About {
-        About {
-            item: item.to_owned(),
+    /// Adds a slip to the card of `item`, and returns its note. Its amounts count toward the item `sold`.
+    fn file_as(&mut self, at: &At, sold: &str, item: &str, kind: Kind, milli: i64) -> usize {
+        let about = About {
+            item: sold.to_owned(),
             department: self
                 .stock
                 .departments
-                .get(item)
+                .get(sold)
                 .cloned()
                 .unwrap_or_default(),
             ..About::default()
-        }
+        };
+        let note = self.notes.len();
+        self.note(at, about, &[]);
+
+        let slips = self.stock.slips.entry(item.to_owned()).or_default();
+        slips.push(Slip { note, kind, milli });
+        self.work_out(item);
+        note
     }
 
-    fn move_stock(&mut self, at: &At, item: &str, slip: Slip, amounts: &[(Figure, i64)]) {
-        let inventory = [(Figure::Inventory, slip.value + slip.revalued)];
-        self.note(at, self.about_item(item), &[&inventory, amounts].concat());
-
-        match self.side(at) {
-            Some(side) => {
-                side.shelves.entry(item.to_owned()).or_default().file(slip);
-                side.unfiled.push((item.to_owned(), slip));
-            }
-            None => self.file(item.to_owned(), slip),
-        }
-    }
-
-    fn file(&mut self, item: String, slip: Slip) {
-        for (time, figure, amount) in self.stock.shelves.entry(item).or_default().file(slip) {
-            self.notes[time].amounts.push((figure, amount));
+    fn work_out(&mut self, item: &str) {
+        let slips = &self.stock.slips[item];
+        let card = Card::of(slips);
+        for (position, slip) in slips.iter().enumerate() {
+            self.notes[slip.note].amounts = card.amounts(position, slip);
         }
     }
 }

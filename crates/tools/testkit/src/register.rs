@@ -270,14 +270,14 @@ impl FakeStoreState {
         use model::StockEvent::{StockCounted, StockMoved};
         match event {
             Event::Stock(StockMoved {
-                item,
-                milli,
-                booked: Some(booked),
-                ..
+                item, milli, cost, ..
             }) => {
                 let stock = self.stock_values.entry(item.clone()).or_default();
-                booked.cost.map(|cost| stock.set_cost(cost));
-                stock.add(*milli, booked.minor - booked.correction);
+                cost.map(|cost| stock.set_cost(cost));
+                match cost {
+                    Some(cost) => stock.add(*milli, cost.value_minor(*milli)),
+                    None => _ = stock.adjust(*milli),
+                }
             }
             Event::Stock(StockCounted { item, count, .. }) => {
                 let stock = self.stock_values.entry(item.clone()).or_default();

@@ -345,6 +345,9 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
         "receive" => StockOperation::Receive {
             reference: Some(words),
         },
+        "return" => StockOperation::ReturnToSupplier {
+            reference: Some(words),
+        },
         "count" => StockOperation::Count,
         "adjust" => StockOperation::Adjust { reason: words },
         other => panic!("unknown stock operation {other}"),
@@ -447,6 +450,7 @@ pub fn format_event(event: &Event) -> String {
                     format!("received, {}", reference.as_deref().unwrap_or("-"))
                 }
                 StockOperation::Count => "counted".to_owned(),
+                StockOperation::ReturnToSupplier { .. } => "sent back".to_owned(),
                 StockOperation::Adjust { reason } => format!("put right: {reason}"),
             };
             let lot = labeled("lot", lot);
@@ -465,6 +469,9 @@ pub fn format_event(event: &Event) -> String {
             let variance = count.milli - before_milli.unwrap_or(0);
             format!("{variance:+} of {item}{lot} by {by}, counted")
         }
+        Event::Stock(
+            event @ (StockEvent::StockCorrected { .. } | StockEvent::StockMerged { .. }),
+        ) => format!("{event:?}"),
         Event::Stock(StockEvent::TransferRecorded { transfer, by, .. }) => {
             let lines = transfer.lines().iter();
             let lines = lines

@@ -2,6 +2,7 @@
 //!
 //! Only a store can move its stock. Head office shows what the stores have reported.
 
+mod correct;
 pub(crate) mod entry;
 mod history;
 mod levels;
@@ -133,7 +134,7 @@ impl SiteStock {
         }
 
         for row in deliveries.into_iter().rev() {
-            if row.milli < 0 {
+            if row.milli == 0 {
                 self.increases.remove(&row.item);
             }
             let Some((from, to)) = row.previous_cost.zip(row.unit_cost) else {
@@ -170,6 +171,7 @@ impl Cx {
                 undo: None,
                 sheet: Some(id),
             }),
+            StockTaskReply::TooOld => Err(self.invalid("stock-too-old")),
             StockTaskReply::Gone => Err(self.invalid("stock-gone")),
             StockTaskReply::Recounted => Err(self.invalid("stock-recounted")),
         }
@@ -192,6 +194,9 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::get("/stock/delivery-note", Stock, transfers::delivery_note),
         PageRoute::get("/stock/receive", View, start::delivery_page),
         PageRoute::post("/stock/receive", Stock, start::delivery),
+        PageRoute::get("/stock/return", View, start::return_page),
+        PageRoute::post("/stock/return", Stock, start::supplier_return),
+        PageRoute::form("/stock/correct", Permit::Edit, correct::page, correct::save),
         PageRoute::get("/stock/count", View, start::count_page),
         PageRoute::post("/stock/count", Stock, start::count),
         PageRoute::form("/stock/sheet", Stock, sheets::page, sheets::add),
@@ -285,6 +290,7 @@ fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
             }
             @if may(cx, records, Permission::AdjustStock) {
                 (cx.button(&cx.link_with("/scan", "do", "write-off"), Icon::Trash2, "stock-write-off"))
+                (cx.page_button("/stock/return", Icon::Undo2, "stock-return"))
             }
             @if may(cx, records, Permission::CountStock) {
                 (cx.page_button("/stock/count", Icon::ClipboardList, "stock-count"))

@@ -386,7 +386,7 @@ impl Rules<'_> {
             }
             Fact::Admitted(_) => self.report_admission(entry, lane),
             Fact::Decided(decision) => self.apply_decision(lane, entry.seq, decision),
-            Fact::StockNews(news) => self.apply_stock_news(news),
+            Fact::StockNews(news) => self.apply_stock_news(*hlc, news),
             Fact::Worksheet(new) => self.apply_worksheet_row(entry, *hlc, new),
             Fact::StatusChanged { .. } | Fact::Audit { .. } | Fact::SellingResumed { .. } => Ok(()),
         }

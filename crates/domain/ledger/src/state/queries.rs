@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{Customer, CustomerId, ItemId, Reference};
 use model::{
     BookSettings, BusinessDay, CardRequest, CardTransaction, Cart, ChainStore, ClosedBooks, Event,
-    LaneAtClose, LaneDayStatus, LaneId, LimitedResource, OfflineExposure, OpenSale,
-    PriorRedemptions, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, ReceiptId,
-    ReplayedStock, SoldReceipt, StockTransfer, StockValue, Tender,
+    LaneAtClose, LaneDayStatus, LimitedResource, OfflineExposure, OpenSale, PriorRedemptions,
+    PromotionUses, PurchaseHistory, Receipt, ReceiptCode, ReceiptId, SoldReceipt, StockTransfer,
+    StockValue, Tender,
 };
 
 use crate::state::store::{cloned_receipt_key, shared_receipt_key};
@@ -345,15 +345,6 @@ impl sale::StoreQueries for StoreView<'_> {
     fn stock_value(&self, item: &ItemId) -> StockValue {
         let level = self.or_default(self.stock_level(item));
         level.map(|level| level.stock).unwrap_or_default()
-    }
-
-    fn stock_without(&self, item: &ItemId, entries: &[(LaneId, u64)]) -> Option<ReplayedStock> {
-        self.defer_error(self.replay_stock(item, entries))?
-    }
-
-    fn was_cost_undone(&self, item: &ItemId, sold_ms: u64) -> bool {
-        let level = self.or_default(self.stock_level(item));
-        level.is_some_and(|level| level.was_cost_undone(sold_ms))
     }
 
     fn latest_count_rank_ms(&self, item: &ItemId, lot: Option<&str>) -> u64 {

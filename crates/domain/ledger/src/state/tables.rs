@@ -150,8 +150,12 @@ pub enum Table {
     OpenStockTransfer = 125,
     /// The chain's other stores, by id.
     ChainStore = 126,
-    /// The times of each transfer's steps, by number. They show what has changed without decoding the transfers.
-    StockTransferTimes = 127,
+    /// The digest of each transfer, by number. They show what has changed without decoding the transfers.
+    StockTransferDigest = 127,
+    /// The full pages of each item's movements and their values.
+    StockCosts = 210,
+    /// The deliveries, adjustments and returns to suppliers, by document.
+    StockMovement = 211,
     /// The counts, deliveries and transfers that were entered in the back office, and their lines.
     Worksheet = 128,
     /// The ids of the back office's submitted forms, other than those that made change sets.

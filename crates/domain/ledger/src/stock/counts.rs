@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 
 use catalog::{ItemId, Reference};
 use i18n::exception;
-use model::{BusinessDay, LaneId, LocalTime, ShelfCount};
+use model::{BusinessDay, CostCause, CostEntry, LaneId, LocalTime, ShelfCount};
 use money::UnitCost;
 use serde::{Deserialize, Serialize};
 
 use super::StockImport;
-use super::position::{Baseline, Movement, Place, Position, Stamp, lane_tag};
-use super::value::{Books, Cause, Step};
+use super::position::{Baseline, Cause, Movement, Place, Position, Stamp};
+use super::value::{Books, CostChange};
 use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode};
 use crate::{Entry, ExceptionKind, Hlc, Result, Seq, Settlement, StoreView, Table, accumulate};
@@ -23,8 +23,9 @@ use crate::{Entry, ExceptionKind, Hlc, Result, Seq, Settlement, StoreView, Table
 /// A movement this close to a count may be on the wrong side of it. Clocks may differ by half of this before
 /// lanes correct them, and a customer may carry an item around the store for a few minutes.
 pub const RECOUNT_WINDOW_MS: u64 = 10 * 60 * 1000;
-/// The number of counts that are kept for each item and lot.
-const COUNTS_KEPT: usize = 6;
+/// The number of counts that are kept for each item and lot: a year of weekly ones. A correction of an even
+/// older movement changes the variance of the oldest count that is left.
+const COUNTS_KEPT: usize = 60;
 /// How long a clock may have been wrong before it was corrected.
 const WRONG_CLOCK_MS_MAX: u64 = 14 * 24 * 60 * 60 * 1000;
 /// The number of clock corrections that are kept for each lane.
@@ -53,7 +54,7 @@ pub(super) struct Count {
 }
 
 fn lane_tags(seen: &[(LaneId, Seq)]) -> Vec<(u64, Seq)> {
-    Vec::from_iter(seen.iter().map(|(lane, end)| (lane_tag(*lane), *end)))
+    Vec::from_iter(seen.iter().map(|(lane, end)| (lane.tag(), *end)))
 }
 
 impl Count {
@@ -62,7 +63,7 @@ impl Count {
         let stamp = match count.taken {
             Some((lane, ms)) => {
                 let own = count.seen.iter().find(|(of, _)| *of == lane);
-                Stamp::from((ms, 0, lane_tag(lane), own.map_or(0, |(_, end)| *end)))
+                Stamp::from((ms, 0, lane.tag(), own.map_or(0, |(_, end)| *end)))
             }
             None => {
                 seen.retain(|(lane, _)| *lane != stamp.lane);
@@ -121,11 +122,11 @@ impl Count {
     }
 
     /// Notes whether a movement is close to this count, and returns whether it precedes the count.
-    pub fn observe(&mut self, stamp: Stamp, milli: i64) -> bool {
+    pub fn observe(&mut self, stamp: Stamp, is_outflow: bool) -> bool {
         let is_seen = self.has_seen(stamp);
         let is_own = stamp.lane == self.stamp.lane;
         if self.is_close_to(stamp) {
-            self.has_close_sale |= milli < 0;
+            self.has_close_sale |= is_outflow;
             self.has_close_race |= !is_seen && !is_own;
         }
         is_seen || (!is_own && stamp < self.stamp)
@@ -335,7 +336,7 @@ impl Rules<'_> {
     /// A hybrid clock never goes back, so its timestamps stay in the future after a fast clock is corrected.
     /// The corrected time is used instead of those.
     pub(super) fn stamp(&self, entry: &Entry, hlc: Hlc, at: LocalTime) -> Result<Stamp> {
-        let stamp = Stamp::from((hlc.wall_ms, hlc.counter, lane_tag(entry.lane), entry.seq));
+        let stamp = Stamp::from((hlc.wall_ms, hlc.counter, entry.lane.tag(), entry.seq));
         if stamp.ms <= at.unix_ms.saturating_add(RECOUNT_WINDOW_MS / 2) {
             return Ok(stamp);
         }
@@ -425,7 +426,7 @@ impl Rules<'_> {
 
         self.put_row(Table::StockCounts, place.key(), &counts)?;
         self.review_recount(place, &counts, position.baseline, books.at)?;
-        self.save_position(place, &mut position, &changes, None, books)
+        self.save_position(place, &mut position, &changes, books)
     }
 
     /// Shows a new movement to the counts of its item or lot, and returns how their variances change.
@@ -443,7 +444,7 @@ impl Rules<'_> {
         let mut is_changed = baseline_before != position.baseline;
         for count in &mut counts.kept {
             let noted = (count.has_close_sale, count.has_close_race);
-            if count.observe(movement.stamp, movement.milli)
+            if count.observe(movement.stamp, movement.is_outflow())
                 && !failpoints::is("late-sale-reduces-count")
             {
                 count.offset = count.offset.saturating_sub(movement.milli);
@@ -461,36 +462,28 @@ impl Rules<'_> {
         Ok(counts.changes(&before, position.baseline))
     }
 
-    /// Sets an item's last cost, unless this or a later import has already done so.
+    /// Records a supplier's price, which is the item's last cost from `rank_ms` on.
     pub(super) fn import_cost(
         &mut self,
         item: &ItemId,
         cost: UnitCost,
         rank_ms: u64,
+        origin: u64,
         books: &mut Books,
     ) -> Result<()> {
-        let store = self.view();
+        let price = CostEntry::new(books.day, CostCause::Price, 0, Some(cost));
+        let stamp = Stamp::from((rank_ms, 0, 0, origin));
+        books.change(item, (stamp, 0), CostChange::Put(price));
+
         let place = Place::new(item, None);
-        let mut counts = store.counts(place)?;
-        if counts.cost_rank_ms >= Some(rank_ms) {
-            return Ok(());
-        }
-
-        let mut position = store.position(place)?.unwrap_or_default();
-        counts.cost_rank_ms = Some(rank_ms);
-        position.revalue(|stock| books.set_cost(stock, cost));
-        if position.start.is_some() {
-            let stamp = Stamp::from((books.at.unix_ms, 0, 0, 0));
-            self.add_to_stock_history(place, &mut position, (stamp, 0, Some(Step::Price(cost))))?;
-        }
-
-        self.put_row(Table::StockCounts, place.key(), &counts)?;
-        self.put_row(Table::Stock, place.key(), &position)
+        let mut counts = self.view().counts(place)?;
+        counts.cost_rank_ms = counts.cost_rank_ms.max(Some(rank_ms));
+        self.put_row(Table::StockCounts, place.key(), &counts)
     }
 
     /// Records that a lane's clock was wrong, and reviews the counts that its timestamps may have affected.
     pub fn doubt_counts(&mut self, entry: &Entry, machine_ms: u64, now_ms: u64) -> Result<()> {
-        let stamp = Stamp::from((now_ms, 0, lane_tag(entry.lane), entry.seq));
+        let stamp = Stamp::from((now_ms, 0, entry.lane.tag(), entry.seq));
         let mut corrections = self.view().clock_corrections()?;
         let own = (0..corrections.len()).filter(|at| corrections[*at].stamp.lane == stamp.lane);
         if let Some(oldest) = own.rev().nth(CORRECTIONS_KEPT - 1) {

@@ -1,12 +1,13 @@
 //! The stock ledger. On-hand stock is the latest count plus the movements that follow it.
 //!
 //! Invariant: quantities, variances and requests for a recount do not depend on the order in which the lanes'
-//! entries are applied. Neither does the cost of sales, which lanes record on their events. Only the variance
-//! of a count is valued here, at the cost that the stock has when the store applies the count.
+//! entries are applied. Neither do values: see [`model::revalue`].
 //!
 //! A low stock level never blocks a sale, because the item is physically at the register.
 
 mod counts;
+mod demand;
+mod movements;
 mod position;
 mod transfers;
 mod value;
@@ -17,10 +18,10 @@ use std::collections::BTreeMap;
 use catalog::{ItemId, Record, RecordId, Reference};
 use i18n::exception;
 use model::{
-    BusinessDay, Event, LaneId, Line, LocalTime, Receipt, ReceiptId, SaleEvent, StockEvent,
-    StockOperation,
+    BusinessDay, CostCause, CostEntry, Event, LaneId, Line, LocalTime, Receipt, ReceiptId,
+    SaleEvent, StockEvent,
 };
-use money::UnitCost;
+
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
@@ -30,12 +31,12 @@ use crate::{
     Revisions, Rows, Seq, StoreView, Table,
 };
 use counts::Count;
-use position::{Movement, Place, Stamp};
-use value::{Books, Cause};
+use position::{Cause, Movement, Place, Stamp};
+use value::{Books, CostChange};
 
 pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
 pub use position::StockLevel;
-pub use transfers::StockNews;
+pub use transfers::{StockNews, transfer_digest};
 pub use worksheets::{UncountedSearch, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 
 /// The moment at which the stock in a change set counts.
@@ -194,8 +195,19 @@ impl Rules<'_> {
     fn deduct_receipt(&mut self, entry: &Entry, stamp: Stamp, receipt: &Receipt) -> Result<()> {
         let mut books = Books::new(receipt.priced_at, receipt.day);
         let skipped = usize::from(failpoints::is("stock-skips-a-line"));
+        let mut part = 0;
         for line in receipt.lines.iter().skip(skipped) {
-            self.deduct_sold_stock(entry, stamp, receipt, line, &mut books)?;
+            for (moved, valued) in receipt
+                .cost_entries(line)
+                .into_iter()
+                .filter(|it| it.1.milli != 0)
+            {
+                let place = Place::new(moved.item, moved.lot);
+                let movement = Movement::new(place, stamp, valued.milli, Cause::Sale, receipt.day);
+                self.deduct_sold_stock(entry, receipt, line, &movement, &mut books)?;
+                books.change(moved.item, (stamp, part), CostChange::Put(valued));
+                part += 1;
+            }
         }
         self.close_books(books)
     }
@@ -213,24 +225,56 @@ impl Rules<'_> {
         books: &mut Books,
     ) -> Result<()> {
         match event {
-            StockEvent::StockMoved { item, booked, .. } => {
-                self.clear_last_unit(item)?;
-                self.move_entered(stamp, event, false, books)?;
-
-                let Some(booked) = booked else {
+            StockEvent::StockMoved { .. } | StockEvent::StockCorrected { .. } => {
+                let replaced_milli = match event {
+                    StockEvent::StockCorrected { replaced_milli, .. } => *replaced_milli,
+                    _ => 0,
+                };
+                let Some(version) = event.movement(stamp) else {
                     return Ok(());
                 };
-                if let Some(document) = &booked.document
-                    && let Some((stamp, Event::Stock(duplicate))) =
-                        self.later_copy(document, (stamp, Event::Stock(event.clone())))?
-                {
-                    self.move_entered(stamp, &duplicate, true, books)?;
+                let journaled_milli = version.1.milli.saturating_sub(replaced_milli);
+                self.record_movement(version, journaled_milli, books)
+            }
+            StockEvent::StockMerged {
+                from,
+                into,
+                lot,
+                milli,
+                ..
+            } => {
+                let leaving = (
+                    from,
+                    CostCause::MergedInto(into.clone()),
+                    milli.saturating_neg(),
+                );
+                for (item, cause, milli) in [leaving, (into, CostCause::Merged, *milli)] {
+                    let place = Place::new(item, lot.as_deref());
+                    self.clear_last_unit(item)?;
+                    self.move_stock(
+                        &Movement::new(place, stamp, milli, Cause::Entered, books.day),
+                        books,
+                    )?;
+                    books.change(
+                        item,
+                        (stamp, 0),
+                        CostChange::Put(CostEntry::new(books.day, cause, milli, None)),
+                    );
                 }
                 Ok(())
             }
             StockEvent::StockCounted {
-                item, lot, count, ..
+                item,
+                lot,
+                count,
+                at,
+                ..
             } => {
+                // A worksheet's line counts on the day on which the shelf was counted.
+                if let Some((_, unix_ms)) = count.taken {
+                    books.day = self.open_books(LocalTime { unix_ms, ..*at }).day;
+                }
+
                 let place = Place::new(item, lot.as_deref());
                 self.clear_last_unit(item)?;
 
@@ -238,72 +282,10 @@ impl Rules<'_> {
                 self.empty_former_places(place, &count, books)?;
                 self.count_stock(place, count, books)
             }
-            StockEvent::TransferRecorded {
-                transfer, booked, ..
-            } => self.record_transfer(
-                entry,
-                (stamp, transfer.as_ref().clone(), booked.clone()),
-                books,
-            ),
+            StockEvent::TransferRecorded { transfer, .. } => {
+                self.record_transfer(entry, stamp, transfer, books)
+            }
         }
-    }
-
-    /// Applies a delivery or an adjustment, or takes it back.
-    fn move_entered(
-        &mut self,
-        stamp: Stamp,
-        event: &StockEvent,
-        is_reversed: bool,
-        books: &mut Books,
-    ) -> Result<()> {
-        let StockEvent::StockMoved {
-            item,
-            lot,
-            operation,
-            milli,
-            cost,
-            booked,
-            ..
-        } = event
-        else {
-            return Ok(());
-        };
-
-        let cause = match operation {
-            StockOperation::Receive { .. } => Cause::Delivery,
-            StockOperation::Count | StockOperation::Adjust { .. } => Cause::Shrinkage,
-        };
-        let movement = Movement::new(
-            Place::new(item, lot.as_deref()),
-            stamp,
-            *milli,
-            cause,
-            books.day,
-        )
-        .with_amounts(booked.as_deref(), self.in_own_currency(*cost))
-        .reversed_if(is_reversed);
-        self.move_stock(&movement, books).map(drop)
-    }
-
-    /// Remembers the earliest copy of a document's line. Returns the other one if this is a second copy.
-    fn later_copy(
-        &mut self,
-        document: &str,
-        copy: (Stamp, Event),
-    ) -> Result<Option<(Stamp, Event)>> {
-        let key = format!("posted/{document}");
-        let known: Option<(Stamp, Event)> = self.row(Table::Worksheet, &key)?;
-        if known.as_ref().is_some_and(|(first, _)| *first < copy.0) {
-            return Ok(Some(copy));
-        }
-
-        self.put_row(Table::Worksheet, &key, &copy)?;
-        Ok(known)
-    }
-
-    /// Returns `None` for a cost that cannot be added to this store's other amounts.
-    fn in_own_currency(&self, cost: Option<UnitCost>) -> Option<UnitCost> {
-        cost.filter(|cost| cost.currency == self.view().settings().currency)
     }
 
     /// Applies the imported costs and counts in a change set. A second copy of an import changes nothing.
@@ -324,15 +306,15 @@ impl Rules<'_> {
                 ..
             } = change.revisions.latest();
 
+            let origin = (publication << 32) | u64::from(lane);
             if let Some(cost) = cost {
-                self.import_cost(item, *cost, ms, &mut books)?;
+                self.import_cost(item, *cost, ms, origin, &mut books)?;
             }
 
             if let Some(milli) = milli {
                 if self.view().tracked_stock_milli(item)? == Some(0) {
                     self.clear_last_unit(item)?;
                 }
-                let origin = (publication << 32) | u64::from(lane);
                 let count = Count::imported(*milli, import, ms, origin, books.day);
                 self.count_stock(Place::new(item, None), count, &mut books)?;
             }
@@ -345,75 +327,46 @@ impl Rules<'_> {
         self.remove_row(Table::Meta, last_unit_key(item))
     }
 
-    /// Deducts a sold line from stock.
+    /// Applies one movement of a sold or returned line.
     ///
     /// Raises one exception if the line sells an item whose last unit was already sold on the same business
     /// day. An item that is not tracked stays at zero, so it raises none.
     fn deduct_sold_stock(
         &mut self,
         entry: &Entry,
-        stamp: Stamp,
         receipt: &Receipt,
         line: &Line,
+        movement: &Movement<'_>,
         books: &mut Books,
     ) -> Result<()> {
-        let costs = receipt.line_costs(line.number);
-        let mut sale = None;
-        let mut sold_costs = Vec::new();
-        if let Some((id, number, _)) = line.receipted_return()
-            && !costs.is_empty()
-            && let Some(global) = self.view().receipt(id)?.and_then(|it| it.entry)
-        {
-            let found = self
-                .view()
-                .entries_after(global.saturating_sub(1), 1)?
-                .pop();
-            sale = found.map(|(_, entry)| (position::lane_tag(entry.lane), entry.seq));
-            if let Some(sold) = self.view().receipt_in_entry(global)? {
-                sold_costs = sold.line_costs(number).to_vec();
-            }
+        let (before, after) = self.move_stock(movement, books)?;
+        if after >= before || (before != 0 && after != 0) {
+            return Ok(());
         }
 
-        for (part, moved) in line.stock_moves().into_iter().enumerate() {
-            // Only a corrupt quantity can overflow, and the item then has to be recounted anyway.
-            let limit = if moved.milli < 0 { -i64::MAX } else { i64::MAX };
-            let milli = i64::try_from(moved.milli).unwrap_or(limit);
-            let place = Place::new(moved.item, moved.lot);
-            // A unit that was sold without a cost comes back at the stock's own cost, in a replay too.
-            let sold_cost = sold_costs.get(part).copied().flatten();
-            let movement = Movement {
-                minor: costs.get(part).copied().flatten(),
-                sale: sold_cost.and(sale),
-                ..Movement::new(place, stamp, milli, Cause::Sale, receipt.day)
+        let moved = movement.place;
+
+        let key = last_unit_key(moved.item);
+        if after == 0 {
+            self.put_row(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
+        } else if let Some((first, day)) =
+            self.row::<(ReceiptId, BusinessDay)>(Table::Meta, &key)?
+            && first != receipt.id
+            && day == receipt.day
+        {
+            self.clear_last_unit(moved.item)?;
+            let message = exception::LastOneTwice {
+                item: moved.item.number(),
+                description: &line.description,
+                first,
+                second: &receipt.id,
             };
-            let (before, after) = self.move_stock(&movement, books)?;
-
-            if after >= before || (before != 0 && after != 0) {
-                continue;
-            }
-
-            let key = last_unit_key(moved.item);
-            if after == 0 {
-                self.put_row(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
-            } else if let Some((first, day)) =
-                self.row::<(ReceiptId, BusinessDay)>(Table::Meta, &key)?
-                && first != receipt.id
-                && day == receipt.day
-            {
-                self.clear_last_unit(moved.item)?;
-                let message = exception::LastOneTwice {
-                    item: moved.item.number(),
-                    description: &line.description,
-                    first,
-                    second: &receipt.id,
-                };
-                self.raise_conflict(
-                    ExceptionKind::StockBelowZero,
-                    (moved.item, day),
-                    entry.id(),
-                    message.note(),
-                )?;
-            }
+            self.raise_conflict(
+                ExceptionKind::StockBelowZero,
+                (moved.item, day),
+                entry.id(),
+                message.note(),
+            )?;
         }
         Ok(())
     }

@@ -8,12 +8,13 @@
 //! they came from stock that nobody had recorded, so they leave the quantity and the value at zero.
 
 use catalog::ItemId;
-use model::{BusinessDay, LaneId, StockBooking, StockValue, is_default};
-use money::{UnitCost, pro_rata};
+pub(super) use model::StockStamp as Stamp;
+use model::{BusinessDay, CostCause, CostEntry, RecentDemand, StockValue, Valuation, is_default};
 use serde::{Deserialize, Serialize};
 
 use super::counts::{Count, Variance};
-use super::value::{Books, Cause, Step};
+use super::demand::{RecentSales, StockedDays};
+use super::value::{Books, CostChange, CostHistory};
 use crate::log::apply::Rules;
 use crate::state::store::decode;
 use crate::{Result, Seq, StoreView, Table};
@@ -23,10 +24,6 @@ const PAGE_MOVEMENTS: usize = 8;
 const PAGES_KEPT: u64 = 256;
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const WEEK_MS: u64 = 7 * DAY_MS;
-/// The number of weeks, including the current one, over which the sales rate is averaged.
-const WEEKS_KEPT: u64 = 4;
-/// The number of undone deliveries that are remembered for each item.
-const UNDONE_KEPT: usize = 8;
 
 /// How long a page outlives the sealing of its movements. A count that arrives even later asks for a recount.
 const SEALED_PAGE_MS: u64 = 3 * WEEK_MS;
@@ -77,44 +74,21 @@ impl<'a> Place<'a> {
     }
 }
 
-/// The timestamp and journal position of a movement or a count.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(from = "StampTuple", into = "StampTuple")]
-pub(super) struct Stamp {
-    pub ms: u64,
-    pub counter: u32,
-    /// The [`lane_tag`] of the lane.
-    pub lane: u64,
-    pub seq: Seq,
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Cause {
+    /// A sale or a restocked return.
+    Sale,
+    /// A delivery, an adjustment, a transfer or a merge.
+    Entered,
+    /// The variance of a count.
+    Shrinkage,
+    /// The first count of an item that was never received.
+    Opening,
+    /// Makes up for a sale from before the item was tracked.
+    Untracked,
 }
 
-/// The encoding of a [`Stamp`]. It omits the field names, because every movement has a stamp.
-type StampTuple = (u64, u32, u64, Seq);
-
-impl From<StampTuple> for Stamp {
-    fn from((ms, counter, lane, seq): StampTuple) -> Stamp {
-        Stamp {
-            ms,
-            counter,
-            lane,
-            seq,
-        }
-    }
-}
-
-impl From<Stamp> for StampTuple {
-    fn from(of: Stamp) -> StampTuple {
-        (of.ms, of.counter, of.lane, of.seq)
-    }
-}
-
-/// Shortens a lane id to 64 bits, which are enough to tell the lanes of one store apart.
-pub(super) fn lane_tag(lane: LaneId) -> u64 {
-    u64::from_be_bytes(std::array::from_fn(|at| {
-        lane.0[at] ^ lane.0[at + 8].rotate_left(1)
-    }))
-}
-
+/// A change in a quantity. Its value is in [`super::value`].
 #[derive(Clone, Copy)]
 pub(super) struct Movement<'a> {
     pub place: Place<'a>,
@@ -123,16 +97,8 @@ pub(super) struct Movement<'a> {
     pub milli: i64,
     pub cause: Cause,
     pub day: BusinessDay,
-    /// The value that the lane recorded. Without one, a sale has no cost, and anything else has the stock's own.
-    pub minor: Option<i64>,
-    /// The item's new last cost.
-    pub cost: Option<UnitCost>,
-    /// The lane's other amounts. A derived movement takes them back.
-    pub booked: Option<&'a StockBooking>,
-    /// For a return, the lane's tag and the sequence number of its sale.
-    pub sale: Option<(u64, Seq)>,
-    /// Whether the ledger derived this movement, so that no journal entry lists it.
-    pub is_derived: bool,
+    /// The change that the journal entry lists. It is 0 for a movement that the ledger has derived.
+    pub journaled_milli: i64,
 }
 
 impl<'a> Movement<'a> {
@@ -149,67 +115,27 @@ impl<'a> Movement<'a> {
             milli,
             cause,
             day,
-            minor: None,
-            cost: None,
-            booked: None,
-            sale: None,
-            is_derived: false,
+            journaled_milli: milli,
         }
     }
 
-    /// Adds the amounts that the lane recorded. `cost` is the one that was entered, or the sender's.
-    pub fn with_amounts(
-        self,
-        booked: Option<&'a StockBooking>,
-        cost: Option<UnitCost>,
-    ) -> Movement<'a> {
-        let at_cost = cost.map(|cost| cost.value_minor(self.milli));
-        Movement {
-            day: booked.map_or(self.day, |booked| booked.day),
-            minor: booked.map(|booked| booked.minor).or(at_cost),
-            cost: if self.is_delivery() { cost } else { None },
-            booked,
-            ..self
-        }
-    }
-
-    /// Returns the movement that cancels this one if it was a duplicate, and otherwise this one.
-    pub fn reversed_if(self, is_duplicate: bool) -> Self {
-        if !is_duplicate {
-            return self;
-        }
-
+    /// Returns the movement that cancels this one.
+    pub fn reversed(self) -> Self {
         Movement {
             milli: self.milli.saturating_neg(),
-            minor: self.minor.map(i64::saturating_neg),
-            cost: None,
-            is_derived: true,
+            journaled_milli: 0,
             ..self
         }
     }
 
-    fn is_delivery(&self) -> bool {
-        matches!(self.cause, Cause::Delivery | Cause::TransferIn)
-    }
-
-    fn to_step(self, before: StockValue) -> Option<Step> {
-        let undone = self.booked.and_then(|booked| booked.undoes);
-        match (undone, self.is_derived) {
-            _ if self.cause == Cause::Shrinkage => Some(Step::Loss(self.booked.and(self.minor)?)),
-            _ if !self.is_delivery() => Some(Step::Return(self.minor?, self.sale?)),
-            (None, false) => Some(Step::Delivery(before, self.cost)),
-            (None, true) => Some(Step::Undo(self.stamp.lane, self.stamp.seq, 0)),
-            (Some(undone), is_reversed) => {
-                let sign = if is_reversed { -1 } else { 1 };
-                let shrinkage = undone.shrinkage.saturating_mul(sign);
-                Some(Step::Undo(lane_tag(undone.lane), undone.seq, shrinkage))
-            }
-        }
+    /// Returns whether goods left the shelf. Taking back an entry moves nothing.
+    pub fn is_outflow(&self) -> bool {
+        self.milli < 0 && self.journaled_milli < 0
     }
 }
 
-/// A movement in the history, with its change in thousandths.
-pub(super) type PastMovement = (Stamp, i64, Option<Step>);
+/// A movement in the history, with its change in thousandths and whether it [is an outflow](Movement::is_outflow).
+type PastMovement = (Stamp, i64, bool);
 
 /// The state from which an item's or a lot's first count is judged.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -237,20 +163,15 @@ struct Page(
 pub(super) struct Position {
     /// The sum of all movements.
     moved: i64,
-    /// The part of `moved` that is derived. See [`Movement::is_derived`].
+    /// The part of `moved` that no journal entry lists.
     #[serde(skip_serializing_if = "is_default")]
     derived: i64,
     /// The latest count, less the movements that precede it. Without a count, the excused sales.
     #[serde(skip_serializing_if = "is_default")]
     offset: i64,
-    /// The value in minor units. Lots have none.
+    /// Lots have no value of their own.
     #[serde(skip_serializing_if = "is_default")]
-    minor: i64,
-    #[serde(skip_serializing_if = "is_default")]
-    cost: Option<UnitCost>,
-    /// The times from each of the latest undone deliveries to its undo.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    undone_ms: Vec<(u64, u64)>,
+    pub costs: CostHistory,
     /// The moment from which the item is tracked.
     #[serde(skip_serializing_if = "is_default")]
     pub start: Option<Stamp>,
@@ -269,24 +190,6 @@ pub(super) struct Position {
     sales: RecentSales,
 }
 
-/// The time of the first sale, and the quantity sold in each of the latest weeks that had sales.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct RecentSales(Option<u64>, Vec<(u64, i64)>);
-
-impl RecentSales {
-    fn add(&mut self, ms: u64, milli: i64) {
-        let RecentSales(first_ms, weeks) = self;
-        *first_ms = Some(first_ms.map_or(ms, |first| first.min(ms)));
-        match weeks.binary_search_by_key(&(ms / WEEK_MS), |(week, _)| *week) {
-            Ok(at) => weeks[at].1 = weeks[at].1.saturating_add(milli),
-            Err(at) => weeks.insert(at, (ms / WEEK_MS, milli)),
-        }
-        if weeks.len() as u64 > WEEKS_KEPT {
-            weeks.remove(0);
-        }
-    }
-}
-
 /// An item's stock and cost.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StockLevel {
@@ -297,25 +200,21 @@ pub struct StockLevel {
     pub stock: StockValue,
     /// When the item was first received or counted.
     pub stocked_ms: Option<u64>,
-    undone_ms: Vec<(u64, u64)>,
+    valuation: Valuation,
+    stocked: StockedDays,
     sales: RecentSales,
 }
 
 impl StockLevel {
-    pub(crate) fn was_cost_undone(&self, sold_ms: u64) -> bool {
-        (self.undone_ms.iter()).any(|(from, until)| (*from..=*until).contains(&sold_ms))
-    }
-
     /// Returns the average quantity sold per day in thousandths, over the three to four weeks before `now_ms`
     /// or since the first sale.
     pub fn daily_sales_milli(&self, now_ms: u64) -> i64 {
-        let RecentSales(first_ms, weeks) = &self.sales;
-        let first_week = (now_ms / WEEK_MS).saturating_sub(WEEKS_KEPT - 1);
-        let since_ms = first_ms.unwrap_or(now_ms).max(first_week * WEEK_MS);
-        let days = (now_ms / DAY_MS).saturating_sub(since_ms / DAY_MS) + 1;
-        let recent = weeks.iter().filter(|(week, _)| *week >= first_week);
-        let sold = recent.fold(0_i64, |sum, (_, milli)| sum.saturating_add(*milli));
-        sold.max(0) / i64::try_from(days).unwrap_or(i64::MAX)
+        self.sales.daily_milli(now_ms)
+    }
+
+    /// Returns the sales and the days in stock from which an order is suggested.
+    pub fn demand(&self, today: BusinessDay) -> RecentDemand {
+        self.sales.demand(self.stocked, &self.valuation, today)
     }
 }
 
@@ -324,30 +223,17 @@ impl Position {
         self.moved.saturating_add(self.offset)
     }
 
-    fn stock(&self) -> StockValue {
-        StockValue {
-            milli: self.milli(),
-            minor: self.minor,
-            cost: self.cost,
-        }
-    }
-
-    /// Changes the value and the cost. The caller changes the quantity.
-    pub fn revalue<T>(&mut self, change: impl FnOnce(&mut StockValue) -> T) -> T {
-        let mut stock = self.stock();
-        let result = change(&mut stock);
-        self.minor = stock.minor;
-        self.cost = stock.cost;
-        result
-    }
-
     pub fn to_level(&self) -> StockLevel {
         StockLevel {
             milli: self.start.map(|_| self.milli()),
             journaled_milli: self.moved.saturating_sub(self.derived),
-            stock: self.stock(),
+            stock: StockValue {
+                milli: self.milli(),
+                ..self.costs.closing.stock
+            },
             stocked_ms: self.baseline.stocked_ms,
-            undone_ms: self.undone_ms.clone(),
+            valuation: self.costs.closing,
+            stocked: self.costs.stocked,
             sales: self.sales.clone(),
         }
     }
@@ -374,7 +260,7 @@ impl StoreView<'_> {
 
     /// Visits the pages from the newest one back, until `visit` returns `false`. It also gets the latest time on
     /// any earlier page. Returns `false` if a page that it needed is gone.
-    pub(super) fn walk_history(
+    fn walk_history(
         &self,
         place: Place<'_>,
         position: &Position,
@@ -405,8 +291,10 @@ impl StoreView<'_> {
     ) -> Result<()> {
         let mut following = 0_i64;
         let is_complete = self.walk_history(place, position, |movements, older_ms| {
-            for (stamp, milli, _) in movements.iter().filter(|(_, milli, _)| *milli != 0) {
-                if !count.observe(*stamp, *milli) && !failpoints::is("count-forgets-later-sales") {
+            for (stamp, milli, is_outflow) in movements.iter().filter(|(_, milli, _)| *milli != 0) {
+                if !count.observe(*stamp, *is_outflow)
+                    && !failpoints::is("count-forgets-later-sales")
+                {
                     following = following.saturating_add(*milli);
                 }
             }
@@ -461,17 +349,12 @@ impl Rules<'_> {
             return Ok(position);
         };
 
-        // The excused sales that follow the new start now leave the stock, at the cost that they booked.
+        // The excused sales that follow the new start now leave the stock.
         let mut excused = position.moved.saturating_neg();
-        let mut sold_minor = 0_i64;
+
         store.walk_history(place, &position, |movements, older_ms| {
-            for (stamp, milli, step) in movements.iter().filter(|(stamp, ..)| *stamp >= start) {
+            for (_, milli, _) in movements.iter().filter(|(stamp, ..)| *stamp >= start) {
                 excused = excused.saturating_add(*milli);
-                if let Some(Step::Excused(minor)) = step
-                    && position.start.is_none_or(|old| *stamp < old)
-                {
-                    sold_minor = sold_minor.saturating_add(*minor);
-                }
             }
             older_ms >= start.ms
         })?;
@@ -485,15 +368,15 @@ impl Rules<'_> {
             cause: Cause::Untracked,
         };
         let milli = excused.saturating_sub(before.excused);
-        let sold = Movement {
-            minor: Some(sold_minor),
-            ..Movement::new(place, stamp, milli, Cause::Sale, books.day)
-        };
-        let source = place.lot.is_none().then_some(&sold);
+        if place.lot.is_none() && (cause == Cause::Sale || cause == Cause::Opening) {
+            // A count may find no variance, and a sale does not start the tracking by itself.
+            let opened = CostEntry::new(books.day, CostCause::Opening, 0, None);
+            books.change(place.item, (start, 0), CostChange::Add(opened));
+        }
 
         let mut changes = vec![(untracked, milli)];
         changes.extend(store.rebased_variances(place, before, position.baseline)?);
-        self.save_position(place, &mut position, &changes, source, books)?;
+        self.save_position(place, &mut position, &changes, books)?;
         Ok(position)
     }
 
@@ -503,25 +386,19 @@ impl Rules<'_> {
         movement: &Movement<'_>,
         books: &mut Books,
     ) -> Result<(i64, i64)> {
-        let mut of_item = Movement {
+        let of_item = Movement {
             place: Place::new(movement.place.item, None),
             ..*movement
         };
-        let levels = self.move_at(&mut of_item, books)?;
+        let levels = self.move_at(&of_item, books)?;
         if movement.place.lot.is_some() {
-            self.move_at(
-                &mut Movement {
-                    minor: of_item.minor,
-                    ..*movement
-                },
-                books,
-            )?;
+            self.move_at(movement, books)?;
         }
         Ok(levels)
     }
 
-    /// Applies a movement to one place. If that is an item, this sets the movement's value.
-    fn move_at(&mut self, movement: &mut Movement<'_>, books: &mut Books) -> Result<(i64, i64)> {
+    /// Applies a movement to one place. Returns its stock before and after.
+    fn move_at(&mut self, movement: &Movement<'_>, books: &mut Books) -> Result<(i64, i64)> {
         let Movement {
             place,
             stamp,
@@ -531,28 +408,15 @@ impl Rules<'_> {
             ..
         } = *movement;
         let mut position = self.tracked_position(place, stamp, cause, books)?;
-        let before = position.stock();
+        let before = position.milli();
         let baseline = position.baseline;
 
-        let mut step = None;
-        if place.lot.is_none() {
-            step = movement.to_step(before);
-            movement.minor = Some(position.revalue(|stock| books.record(movement, stock)));
-            if let Some(undone) = movement.booked.and_then(|booked| booked.undoes) {
-                position
-                    .undone_ms
-                    .insert(0, (undone.at_ms, books.at.unix_ms));
-                position.undone_ms.truncate(UNDONE_KEPT);
-            }
-        }
-
         position.moved = position.moved.saturating_add(milli);
-        if movement.is_derived {
-            position.derived = position.derived.saturating_add(milli);
-        }
+        let derived = milli.saturating_sub(movement.journaled_milli);
+        position.derived = position.derived.saturating_add(derived);
 
         if cause == Cause::Sale {
-            position.sales.add(stamp.ms, milli.saturating_neg());
+            position.sales.add(stamp.ms, day, milli.saturating_neg());
         } else {
             position.baseline.stocked_ms =
                 Some(baseline.stocked_ms.map_or(stamp.ms, |ms| ms.min(stamp.ms)));
@@ -565,23 +429,23 @@ impl Rules<'_> {
                 "any other movement starts the tracking"
             );
             position.baseline.excused = baseline.excused.saturating_sub(milli);
-            step = movement.minor.map(Step::Excused);
+
             let cause = Cause::Untracked;
             changes.push((Variance { stamp, day, cause }, milli.saturating_neg()));
         }
 
-        self.add_to_stock_history(place, &mut position, (stamp, milli, step))?;
+        self.add_to_stock_history(place, &mut position, (stamp, milli, movement.is_outflow()))?;
 
         if position.concerns_counts(movement)
             || (!changes.is_empty() && position.review_ms.is_some())
         {
             changes.extend(self.revise_counts(movement, baseline, &position, books)?);
         }
-        self.save_position(place, &mut position, &changes, Some(movement), books)?;
-        Ok((before.milli, position.milli()))
+        self.save_position(place, &mut position, &changes, books)?;
+        Ok((before, position.milli()))
     }
 
-    pub(super) fn add_to_stock_history(
+    fn add_to_stock_history(
         &mut self,
         place: Place<'_>,
         position: &mut Position,
@@ -606,29 +470,38 @@ impl Rules<'_> {
 
     /// Adds changes in the excused sales and the variances of counts to a position, and saves it. A lot's
     /// variance is a movement of its item, and has the stamp of the count.
-    ///
-    /// Changes that make up for the movement `source` have its value, so that it leaves the stock's value as it was.
+
     pub(super) fn save_position(
         &mut self,
         place: Place<'_>,
         position: &mut Position,
         changes: &[(Variance, i64)],
-        source: Option<&Movement<'_>>,
+
         books: &mut Books,
     ) -> Result<()> {
         let item = Place::new(place.item, None);
         for (variance, milli) in changes.iter().filter(|(_, milli)| *milli != 0) {
-            let mut movement = Movement {
-                minor: source.map(|it| pro_rata(it.minor.unwrap_or(0), *milli, it.milli)),
-                is_derived: true,
-                ..Movement::new(item, variance.stamp, *milli, variance.cause, variance.day)
-            };
-            if place.lot.is_none() {
-                position.revalue(|stock| books.record(&movement, stock));
-            } else if variance.cause != Cause::Untracked {
-                self.move_at(&mut movement, books)?;
-            }
             position.offset = position.offset.saturating_add(*milli);
+
+            let Variance { stamp, day, cause } = *variance;
+            let valued = match cause {
+                Cause::Opening => CostCause::Opening,
+                Cause::Shrinkage => CostCause::Shrinkage,
+                Cause::Sale | Cause::Entered | Cause::Untracked => continue,
+            };
+            let entry = CostEntry::new(day, valued, *milli, None);
+            books.change(place.item, (stamp, 0), CostChange::Add(entry));
+
+            if place.lot.is_some() {
+                let movement = Movement::new(item, stamp, *milli, cause, day);
+                self.move_at(
+                    &Movement {
+                        journaled_milli: 0,
+                        ..movement
+                    },
+                    books,
+                )?;
+            }
         }
 
         self.put_row(place.table(), place.key(), position)

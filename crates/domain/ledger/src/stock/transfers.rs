@@ -2,25 +2,25 @@
 //!
 //! Shipping takes stock out at the sender's cost. Receiving takes in everything that was shipped at the same
 //! cost, and writes off what did not arrive. The chain's transfers out therefore equal its transfers in plus the
-//! items in transit.
+//! items in transit. If the sender's cost is corrected, the transfer gets the new one, and the receiver follows.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{ItemId, Reference};
 use i18n::{Note, exception};
 use model::{
-    ChainStore, StockBooking, StockTransfer, StockTransferDifference, StockTransferLine,
+    BusinessDay, ChainStore, CostEntry, StockTransfer, StockTransferDifference, StockTransferLine,
     StockTransferStage, StoreId, format_milli,
 };
-use money::InvalidData;
+use money::{InvalidData, UnitCost};
 use serde::{Deserialize, Serialize};
 
-use super::position::{Movement, Place, Stamp};
-use super::value::{Books, Cause};
+use super::position::{Cause, Movement, Place, Stamp};
+use super::value::{Books, CostChange};
 use crate::log::apply::Rules;
 use crate::reference::publish::summarize;
-use crate::state::store::decode;
-use crate::{Entry, ExceptionKind, Result, Rows, Settlement, StoreView, Table};
+use crate::state::store::{decode, encode};
+use crate::{Entry, ExceptionKind, Hlc, Result, Rows, Settlement, StoreView, Table, short_digest};
 
 /// The maximum number of differences that an exception lists.
 const DIFFERENCES_SHOWN: usize = 10;
@@ -40,8 +40,19 @@ impl StockNews {
     }
 }
 
-/// The stamp with which a lane shipped or received, the document as it was then, and the amounts.
-type OwnStep = (Stamp, StockTransfer, Vec<StockBooking>);
+/// A lane's shipment or receipt.
+#[derive(Serialize, Deserialize)]
+struct OwnStep {
+    stamp: Stamp,
+    day: BusinessDay,
+    /// The document as it was then.
+    transfer: StockTransfer,
+}
+
+/// Returns a number that changes with any part of a transfer.
+pub fn transfer_digest(transfer: &StockTransfer) -> u64 {
+    short_digest(&encode(transfer))
+}
 
 /// A row of [`Table::StockTransfer`].
 #[derive(Serialize, Deserialize)]
@@ -51,6 +62,37 @@ struct TransferRecord {
     /// The exception that announced the transfer to this store.
     notice: Option<u64>,
     is_difference_reported: bool,
+    /// The time of the latest news from head office. Older news may have outdated costs.
+    news: Hlc,
+}
+
+impl OwnStep {
+    fn movements(&self) -> Vec<Movement<'_>> {
+        let movements = self.transfer.moves().into_iter().map(|moved| {
+            let place = Place::new(moved.item, moved.lot);
+            Movement::new(place, self.stamp, moved.milli, Cause::Entered, self.day)
+        });
+        movements.collect()
+    }
+
+    /// Books the step's movements, after `amend` has seen each.
+    fn book(&self, books: &mut Books, amend: fn(&mut CostEntry)) {
+        for (part, moved) in (0..).zip(self.transfer.moves()) {
+            let mut entry = moved.cost_entry(&self.transfer.number, self.day);
+            amend(&mut entry);
+            books.change(moved.item, (self.stamp, part), CostChange::Put(entry));
+        }
+    }
+}
+
+impl TransferRecord {
+    /// Books this store's step at the sender's latest costs.
+    fn book_own_step(&mut self, books: &mut Books) {
+        if let Some(step) = &mut self.own_step {
+            step.transfer.take_costs(self.transfer.shipped_lines());
+            step.book(books, |_| {});
+        }
+    }
 }
 
 impl StoreView<'_> {
@@ -69,18 +111,18 @@ impl StoreView<'_> {
         Ok(self.transfer_record(number)?.map(|record| record.transfer))
     }
 
-    /// Returns the [`StockTransfer::step_times`] of up to `limit` transfers whose numbers come after `after`.
-    pub fn stock_transfer_times(
+    /// Returns the [`transfer_digest`] of up to `limit` transfers whose numbers come after `after`.
+    pub fn stock_transfer_digests(
         &self,
         after: &str,
         limit: usize,
-    ) -> Result<BTreeMap<String, [Option<u64>; 3]>> {
+    ) -> Result<BTreeMap<String, u64>> {
         let from = [after.as_bytes(), &[0]].concat();
-        let rows = self.tables.scan(Table::StockTransferTimes, &from, limit)?;
-        let times = rows
+        let rows = self.tables.scan(Table::StockTransferDigest, &from, limit)?;
+        let digests = rows
             .iter()
             .map(|(key, value)| Ok((String::from_utf8_lossy(key).into_owned(), decode(value)?)));
-        times.collect()
+        digests.collect()
     }
 
     /// Returns each item that this store has ever shipped, with the name of each receiver. This reads all transfers.
@@ -150,13 +192,14 @@ impl Rules<'_> {
             own_step: None,
             notice: None,
             is_difference_reported: false,
+            news: Hlc::default(),
         });
         let own = self.store()?.map(|store| store.store);
         let own = own.filter(|own| copy.partner_of(*own).is_some());
         Ok(own.map(|own| (own, record)))
     }
 
-    pub fn apply_stock_news(&mut self, news: &StockNews) -> Result<()> {
+    pub fn apply_stock_news(&mut self, hlc: Hlc, news: &StockNews) -> Result<()> {
         for (store, name) in &news.stores {
             match name.clone() {
                 Some(name) => {
@@ -170,14 +213,37 @@ impl Rules<'_> {
             }
         }
 
+        let mut books = self.open_books(model::LocalTime::utc(hlc.wall_ms));
         for copy in &news.transfers {
             if let Some((own, mut record)) = self.own_transfer(copy)?
                 && let Some(partner) = copy.partner_of(own)
-                && self.merge_partners_steps(&mut record.transfer, copy, partner.store)?
+                && record.news <= hlc
             {
-                self.announce_transfer(own, &mut record)?;
+                record.news = hlc;
+                if self.merge_partners_steps(&mut record.transfer, copy, partner.store)? {
+                    self.announce_transfer(own, &mut record)?;
+                    record.book_own_step(&mut books);
+                }
                 self.save_transfer(record)?;
             }
+        }
+        self.close_books(books)
+    }
+
+    /// Gives a line that this store has shipped the cost that its units now have.
+    pub(super) fn restate_shipment(
+        &mut self,
+        number: &str,
+        line: u32,
+        cost: Option<UnitCost>,
+    ) -> Result<()> {
+        if let Some(mut record) = self.view().transfer_record(number)?
+            && let Some(shipped) = &mut record.transfer.shipped
+            && let Some(line) = shipped.lines.get_mut(line as usize)
+            && line.cost != cost
+        {
+            line.cost = cost;
+            self.save_transfer(record)?;
         }
         Ok(())
     }
@@ -247,12 +313,21 @@ impl Rules<'_> {
     pub(super) fn record_transfer(
         &mut self,
         entry: &Entry,
-        mut step: OwnStep,
+        stamp: Stamp,
+        copy: &StockTransfer,
         books: &mut Books,
     ) -> Result<()> {
-        self.move_transfer(&step, false, books)?;
+        let mut step = OwnStep {
+            stamp,
+            day: books.day,
+            transfer: copy.clone(),
+        };
+        for movement in step.movements() {
+            self.clear_last_unit(movement.place.item)?;
+            self.move_stock(&movement, books)?;
+        }
+        step.book(books, |_| {});
 
-        let copy = &step.1.clone();
         let Some((own, mut record)) = self.own_transfer(copy)? else {
             return Ok(());
         };
@@ -262,10 +337,14 @@ impl Rules<'_> {
         }
 
         if let Some(mut other) = record.own_step.take() {
-            if other.0 < step.0 {
+            if other.stamp < step.stamp {
                 std::mem::swap(&mut other, &mut step);
             }
-            self.move_transfer(&other, true, books)?;
+            for movement in other.movements() {
+                self.move_stock(&movement.reversed(), books)?;
+            }
+            other.book(books, CostEntry::cancel);
+
             let number = &copy.number;
             let message = exception::TransferRepeated { number }.note();
             self.raise_for_entry(ExceptionKind::TransferDiffers, entry, message)?;
@@ -273,10 +352,11 @@ impl Rules<'_> {
 
         if record.transfer.shipped.is_none() {
             // A shipment that is known only from its delivery note.
-            self.merge_partners_steps(&mut record.transfer, &step.1, copy.from.store)?;
+            self.merge_partners_steps(&mut record.transfer, &step.transfer, copy.from.store)?;
         }
-        record.transfer.merge(&step.1, own);
+        record.transfer.merge(&step.transfer, own);
         record.own_step = Some(step);
+        record.book_own_step(books);
 
         if let Some(notice) = record.notice {
             let settlement = Settlement::by_rule(books.at, "The transfer was recorded.");
@@ -284,30 +364,6 @@ impl Rules<'_> {
         }
 
         self.save_transfer(record)
-    }
-
-    /// Applies the movements of a transfer's latest step, or takes them back.
-    fn move_transfer(
-        &mut self,
-        (stamp, transfer, booked): &OwnStep,
-        is_reversed: bool,
-        books: &mut Books,
-    ) -> Result<()> {
-        for (part, moved) in transfer.moves().into_iter().enumerate() {
-            let cause = match moved.milli {
-                _ if moved.is_difference => Cause::Shrinkage,
-                ..0 => Cause::TransferOut,
-                _ => Cause::TransferIn,
-            };
-            let place = Place::new(moved.item, moved.lot);
-            let movement = Movement::new(place, *stamp, moved.milli, cause, books.day)
-                .with_amounts(booked.get(part), self.in_own_currency(moved.cost))
-                .reversed_if(is_reversed);
-
-            self.clear_last_unit(moved.item)?;
-            self.move_stock(&movement, books)?;
-        }
-        Ok(())
     }
 
     /// Saves a transfer, and raises one exception if what arrived differs from what was shipped.
@@ -340,7 +396,7 @@ impl Rules<'_> {
         let key = transfer.number.as_bytes();
         let open = transfer.is_open().then_some([1].as_slice());
         self.tables.set(Table::OpenStockTransfer, key, open)?;
-        self.put_row(Table::StockTransferTimes, key, &transfer.step_times())?;
+        self.put_row(Table::StockTransferDigest, key, &transfer_digest(transfer))?;
         self.put_row(Table::StockTransfer, key, &record)
     }
 }

@@ -1,61 +1,223 @@
-//! The daily totals of the changes in the value of stock, and the replay that an undo needs.
+//! Each item's movements in the order in which they happened, their values, and the daily totals of those values.
 //!
-//! Invariant: the changes of all days add up to the value of all items, to the minor unit. The cost of sales is
-//! only ever a sum of amounts that lanes have recorded, so that the reports find the same one in the journals.
+//! Invariant: the changes of all days add up to the value of all items, to the minor unit. The arithmetic is in
+//! [`model::revalue`].
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use catalog::ItemId;
-use model::{BusinessDay, LaneId, LocalTime, ReplayedStock, StockDayTotals, StockValue};
-use money::UnitCost;
+use catalog::{ItemId, Reference};
+use model::{
+    BusinessDay, CostCause, CostEntry, LocalTime, SaleKey, StockDayTotals, Valuation, Worth,
+};
 use serde::{Deserialize, Serialize};
 
-use super::position::{Movement, PastMovement, Place, lane_tag};
+use super::demand::StockedDays;
+use super::position::{Place, Stamp};
 use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode};
-use crate::{Result, Seq, StoreView, Table, accumulate};
+use crate::{Result, Seq, StoreView, Table};
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Cause {
-    /// A sale or a restocked return.
-    Sale,
-    Delivery,
-    Shrinkage,
-    /// The first count of an item that was never received.
-    Opening,
-    TransferIn,
-    TransferOut,
-    /// Makes up for a sale from before the item was tracked.
-    Untracked,
+/// The number of movements after which a new page starts. A late movement joins the page of its time.
+const PAGE_ENTRIES: usize = 8;
+/// An item keeps this many full pages forever, and all others until they are [`KEPT_MS`] old.
+const PAGES_KEPT_MIN: u64 = 32;
+const KEPT_MS: u64 = 400 * 24 * 60 * 60 * 1000;
+/// The number of times that a change in value follows stock from one merged item to the next.
+const MERGE_DEPTH_MAX: usize = 8;
+
+/// The stamp of a movement, and its position among the movements of its journal entry.
+pub(super) type CostKey = (Stamp, u32);
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+#[serde(from = "PackedEntry", into = "PackedEntry")]
+struct KeyedEntry {
+    key: CostKey,
+    entry: CostEntry,
 }
 
-/// The details that a replay needs of a movement that does not move at the stock's own cost.
-#[derive(Clone, Copy, Serialize, Deserialize)]
-pub(super) enum Step {
-    /// The stock before the delivery, and the cost that came with it.
-    Delivery(StockValue, Option<UnitCost>),
-    /// The value that came back, and the lane's tag and the sequence number of the sale.
-    Return(i64, (u64, Seq)),
-    /// The value of a sale from before the item was tracked, as far as the store knew then.
-    Excused(i64),
-    /// A supplier's new price, which moves nothing.
-    Price(UnitCost),
-    /// The lane's tag and the sequence number of the delivery that is taken back, and the change in shrinkage.
-    Undo(u64, Seq, i64),
-    /// The value that an adjustment booked. It is negative for a write-off.
-    Loss(i64),
+/// The encoding of a [`KeyedEntry`]. Nearly all movements are ordinary sales, so those omit all names.
+#[derive(Serialize, Deserialize)]
+enum PackedEntry {
+    #[serde(rename = "s")]
+    Sale(CostKey, i32, SaleKey, i64, Option<i64>, bool),
+    Other(CostKey, CostEntry),
 }
 
-/// The changes in value that one entry makes, until [`Rules::close_books`] adds them to the days' totals.
+impl From<KeyedEntry> for PackedEntry {
+    fn from(KeyedEntry { key, entry }: KeyedEntry) -> PackedEntry {
+        match (&entry.cause, entry.worth) {
+            (CostCause::Sale(sale), Some(worth)) => PackedEntry::Sale(
+                key,
+                entry.day.number(),
+                *sale,
+                entry.milli,
+                worth.minor,
+                worth.is_untracked,
+            ),
+            _ => PackedEntry::Other(key, entry),
+        }
+    }
+}
+
+impl From<PackedEntry> for KeyedEntry {
+    fn from(packed: PackedEntry) -> KeyedEntry {
+        match packed {
+            PackedEntry::Sale(key, day, sale, milli, minor, is_untracked) => {
+                let mut entry = CostEntry::new(
+                    BusinessDay::from_number(day),
+                    CostCause::Sale(sale),
+                    milli,
+                    None,
+                );
+                entry.worth = Some(Worth {
+                    minor,
+                    is_untracked,
+                    ..Worth::default()
+                });
+                KeyedEntry { key, entry }
+            }
+            PackedEntry::Other(key, entry) => KeyedEntry { key, entry },
+        }
+    }
+}
+
+/// Consecutive movements in ascending order, and the stock before them.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+struct CostPage {
+    opening: Valuation,
+    stocked: StockedDays,
+    entries: Vec<KeyedEntry>,
+}
+
+/// The part of an item's row that concerns its value. Full pages are rows of [`Table::StockCosts`].
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct CostHistory {
+    pub closing: Valuation,
+    pub stocked: StockedDays,
+    latest: CostPage,
+    /// The numbers of the full pages that are kept.
+    full: (u64, u64),
+}
+
+fn page_key(item: &ItemId, number: u64) -> Vec<u8> {
+    [item.0.as_bytes(), &[0], &number.to_be_bytes()].concat()
+}
+
+/// A change to an item's movements.
+pub(super) enum CostChange {
+    /// Adds a movement, or replaces its quantity and cost.
+    Put(CostEntry),
+    /// Adds a movement, or adds to its quantity.
+    Add(CostEntry),
+    /// Replaces only the cost of a movement that is known.
+    Reprice(CostCause, Option<money::UnitCost>),
+}
+
+impl CostPage {
+    fn apply(&mut self, key: CostKey, change: CostChange) {
+        let cause = match &change {
+            CostChange::Put(new) | CostChange::Add(new) => &new.cause,
+            CostChange::Reprice(cause, _) => cause,
+        };
+        let found = self
+            .entries
+            .binary_search_by(|it| (it.key, &it.entry.cause).cmp(&(key, cause)));
+
+        match (found, change) {
+            (Err(at), CostChange::Put(entry) | CostChange::Add(entry)) => {
+                self.entries.insert(at, KeyedEntry { key, entry });
+            }
+            (Ok(at), CostChange::Put(new)) => {
+                let entry = &mut self.entries[at].entry;
+                entry.milli = new.milli;
+                entry.cost = new.cost;
+            }
+            (Ok(at), CostChange::Add(more)) => {
+                let entry = &mut self.entries[at].entry;
+                entry.milli = entry.milli.saturating_add(more.milli);
+            }
+            (Ok(at), CostChange::Reprice(_, cost)) => self.entries[at].entry.cost = cost,
+            (Err(_), CostChange::Reprice(..)) => {}
+        }
+    }
+
+    /// Returns whether all movements with this key belong on this page or a later one.
+    fn starts_before(&self, key: CostKey) -> bool {
+        self.entries.first().is_some_and(|first| first.key < key)
+    }
+}
+
+/// An item's latest pages, oldest first. Each has its stored version, to tell what has changed.
+struct Window {
+    pages: Vec<CostPage>,
+    stored: Vec<CostPage>,
+    /// The number of the first page.
+    first: u64,
+}
+
+impl Window {
+    /// Adds the previous page, and returns whether there is one.
+    fn extend(&mut self, store: &StoreView<'_>, item: &ItemId) -> Result<bool> {
+        let Some(number) = self.first.checked_sub(1) else {
+            return Ok(false);
+        };
+        let Some(page) = store.row::<CostPage>(Table::StockCosts, page_key(item, number))? else {
+            return Ok(false);
+        };
+
+        self.first = number;
+        self.stored.insert(0, page.clone());
+        self.pages.insert(0, page);
+        Ok(true)
+    }
+
+    fn apply(&mut self, key: CostKey, change: CostChange) {
+        let has_started = |page: &CostPage| page.entries.first().is_some_and(|it| it.key <= key);
+        let at = self.pages.iter().rposition(has_started).unwrap_or(0);
+        self.pages[at].apply(key, change);
+    }
+
+    fn is_too_short(&self) -> bool {
+        self.pages[0]
+            .opening
+            .is_too_late_for(entries_of(&self.pages).map(|it| &it.entry))
+    }
+
+    /// Values all movements again, and returns the stock after the last one.
+    fn revalue(&mut self) -> (Valuation, StockedDays) {
+        let CostPage {
+            mut opening,
+            mut stocked,
+            ..
+        } = self.pages[0];
+        let entries = self.pages.iter_mut().flat_map(|page| &mut page.entries);
+        let mut entries = Vec::from_iter(entries.map(|it| &mut it.entry));
+        let mut closings = model::revalue(opening, &mut entries).into_iter();
+
+        for page in &mut self.pages {
+            page.opening = opening;
+            page.stocked = stocked;
+            for (KeyedEntry { entry, .. }, closing) in page.entries.iter().zip(&mut closings) {
+                stocked.add(entry, &opening, &closing);
+                opening = closing;
+            }
+        }
+        (opening, stocked)
+    }
+}
+
+fn entries_of(pages: &[CostPage]) -> impl Iterator<Item = &KeyedEntry> {
+    pages.iter().flat_map(|page| &page.entries)
+}
+
+/// The movements that one entry changes, until [`Rules::close_books`] values them.
 pub(super) struct Books {
     pub at: LocalTime,
     pub day: BusinessDay,
-    changes: BTreeMap<BusinessDay, StockDayTotals>,
+    changes: BTreeMap<ItemId, Vec<(CostKey, CostChange)>>,
+    /// The amounts that are added to each day, and those that are taken back.
+    days: BTreeMap<BusinessDay, [StockDayTotals; 2]>,
     applied_ends: Option<BTreeMap<u64, Seq>>,
-}
-
-fn subtract(total: &mut i64, minor: i64) {
-    *total = total.saturating_sub(minor);
 }
 
 impl Books {
@@ -64,6 +226,7 @@ impl Books {
             at,
             day,
             changes: BTreeMap::new(),
+            days: BTreeMap::new(),
             applied_ends: None,
         }
     }
@@ -73,166 +236,30 @@ impl Books {
     pub fn applied_ends(&mut self, store: &StoreView<'_>) -> Result<&BTreeMap<u64, Seq>> {
         if self.applied_ends.is_none() {
             let lanes = store.lanes()?.into_iter();
-            let ends = lanes.map(|lane| (lane_tag(lane.lane), lane.head.next_seq));
+            let ends = lanes.map(|lane| (lane.lane.tag(), lane.head.next_seq));
             self.applied_ends = Some(ends.collect());
         }
         Ok(self.applied_ends.get_or_insert_default())
     }
 
-    /// Books a movement of an item, and returns its value.
-    pub fn record(&mut self, movement: &Movement<'_>, stock: &mut StockValue) -> i64 {
-        debug_assert!(
-            movement.place.lot.is_none(),
-            "stock is valued by item, so that a lot is not counted twice"
-        );
-
-        let totals = self.changes.entry(movement.day).or_default();
-        if let Some(cost) = movement.cost {
-            accumulate(&mut totals.opening, stock.set_cost(cost));
-        }
-
-        let minor = match movement.minor {
-            Some(minor) => minor,
-            None if movement.cause == Cause::Sale => {
-                totals.uncosted_lines += 1;
-                0
-            }
-            None => stock.value_of(movement.milli).unwrap_or(0),
-        };
-        stock.add(movement.milli, minor);
-
-        match movement.cause {
-            Cause::Sale => subtract(&mut totals.cost_of_sales, minor),
-            Cause::Delivery => accumulate(&mut totals.received, minor),
-            Cause::Shrinkage => subtract(&mut totals.shrinkage, minor),
-            Cause::Opening => accumulate(&mut totals.opening, minor),
-            Cause::TransferIn => accumulate(&mut totals.transferred_in, minor),
-            Cause::TransferOut => subtract(&mut totals.transferred_out, minor),
-            Cause::Untracked => accumulate(&mut totals.untracked, minor),
-        }
-
-        if let Some(booked) = movement.booked {
-            let sign = if movement.is_derived { -1 } else { 1 };
-            let correction = booked.correction.saturating_mul(sign);
-            let opening = booked
-                .undoes
-                .map_or(0, |it| it.opening.saturating_mul(sign));
-            accumulate(&mut totals.cost_of_sales, correction);
-            accumulate(&mut totals.opening, opening);
-            stock.add(0, opening.saturating_sub(correction));
-            if let Some(undone) = booked.undoes {
-                let shrinkage = undone.shrinkage.saturating_mul(sign);
-                accumulate(&mut totals.shrinkage, shrinkage);
-                stock.add(0, shrinkage.saturating_neg());
-                stock.cost = booked.cost;
-            }
-        }
-        minor
-    }
-
-    /// Records a supplier's price.
-    pub fn set_cost(&mut self, stock: &mut StockValue, cost: UnitCost) {
-        let totals = self.changes.entry(self.day).or_default();
-        accumulate(&mut totals.opening, stock.set_cost(cost));
-
-        if failpoints::is("new-price-revalues") {
-            let gain = cost.value_minor(stock.milli) - stock.minor;
-            stock.add(0, gain);
-            subtract(&mut totals.cost_of_sales, gain);
-        }
-    }
-}
-
-/// Values movements again, except for some deliveries.
-fn replay(
-    mut stock: StockValue,
-    movements: &[PastMovement],
-    left_out: &BTreeSet<(u64, Seq)>,
-) -> ReplayedStock {
-    let mut opening = 0;
-    let mut shrinkage = 0;
-    let mut before_sales = BTreeMap::<_, StockValue>::new();
-    for &(stamp, milli, step) in movements {
-        let entry = (stamp.lane, stamp.seq);
-        match step {
-            Some(Step::Excused(_)) => {}
-            Some(Step::Undo(.., corrected)) => subtract(&mut shrinkage, corrected),
-            Some(Step::Loss(booked)) => {
-                let minor = stock.adjust(milli).unwrap_or(0);
-                accumulate(&mut shrinkage, booked.saturating_sub(minor));
-            }
-            Some(Step::Delivery(..)) if left_out.contains(&entry) => {}
-            Some(Step::Delivery(_, cost)) => {
-                accumulate(&mut opening, cost.map_or(0, |cost| stock.set_cost(cost)));
-                stock.receive(milli);
-            }
-            Some(Step::Price(cost)) => accumulate(&mut opening, stock.set_cost(cost)),
-            Some(Step::Return(booked, sale)) => {
-                // A sale that was replayed has a new cost, which its return takes back.
-                let then = before_sales.get(&sale);
-                let replayed = then.map(|then| then.value_of(milli.saturating_neg()).unwrap_or(0));
-                stock.add(milli, replayed.map_or(booked, i64::saturating_neg));
-            }
-            None => {
-                before_sales.entry(entry).or_insert(stock);
-                stock.adjust(milli);
-            }
-        }
-    }
-    ReplayedStock {
-        stock,
-        opening,
-        shrinkage,
+    pub fn change(&mut self, item: &ItemId, key: CostKey, change: CostChange) {
+        self.changes
+            .entry(item.clone())
+            .or_default()
+            .push((key, change));
     }
 }
 
 impl StoreView<'_> {
-    /// See [`sale::StoreQueries::stock_without`].
-    pub(crate) fn replay_stock(
-        &self,
-        item: &ItemId,
-        entries: &[(LaneId, Seq)],
-    ) -> Result<Option<ReplayedStock>> {
-        let place = Place::new(item, None);
-        let position = self.position(place)?.unwrap_or_default();
-        let tagged = |(lane, seq): &(LaneId, Seq)| (lane_tag(*lane), *seq);
-
-        // Go back to the earliest delivery that is left out. A later one's stock may include one that was undone.
-        let mut left_out = BTreeSet::from_iter(entries.iter().map(tagged));
-        let mut unseen = left_out.clone();
-        let mut later = Vec::new();
-        let mut start = None;
-        self.walk_history(place, &position, |movements, _| {
-            for movement @ (stamp, _, step) in movements.iter().rev() {
-                later.push(*movement);
-                match *step {
-                    Some(Step::Undo(lane, seq, _)) if left_out.insert((lane, seq)) => {
-                        unseen.insert((lane, seq));
-                    }
-                    Some(Step::Delivery(before, _))
-                        if unseen.remove(&(stamp.lane, stamp.seq)) && unseen.is_empty() =>
-                    {
-                        start = Some(before);
-                        return false;
-                    }
-                    _ => {}
-                }
-            }
-            true
-        })?;
-        let Some((start, last)) = start.zip(entries.last()) else {
-            return Ok(None);
-        };
-
-        later.reverse();
-        let mut replayed = replay(start, &later, &left_out);
-        left_out.remove(&tagged(last));
-        let booked = replay(start, &later, &left_out);
-        subtract(&mut replayed.opening, booked.opening);
-        Ok(Some(replayed))
+    /// Returns whether an item's movements since `stamp` are still known, so that they can be valued again.
+    pub fn can_revalue_from(&self, item: &ItemId, stamp: Stamp) -> Result<bool> {
+        let position = self.position(Place::new(item, None))?.unwrap_or_default();
+        let (first, _) = position.costs.full;
+        let oldest = self.row::<CostPage>(Table::StockCosts, page_key(item, first))?;
+        Ok(first == 0 || oldest.is_some_and(|page| page.starts_before((stamp, 0))))
     }
 
-    /// Returns the changes in the value of stock on a business day. A late sale can still change them.
+    /// Returns the changes in the value of stock on a business day. A late entry or a correction can still change them.
     pub fn stock_day(&self, day: &BusinessDay) -> Result<StockDayTotals> {
         self.row_or_default(Table::StockDay, day.to_string())
     }
@@ -256,18 +283,133 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
-    pub(super) fn close_books(&mut self, books: Books) -> Result<()> {
+    /// Values the changed movements and all that follow them, and adds the differences to the days' totals.
+    pub(super) fn close_books(&mut self, mut books: Books) -> Result<()> {
+        for _ in 0..MERGE_DEPTH_MAX {
+            for (item, changes) in std::mem::take(&mut books.changes) {
+                self.revalue_item(&item, changes, &mut books)?;
+            }
+        }
+
         if failpoints::is("replay-forgets-costs") && self.is_replaying()? {
             return Ok(());
         }
-
-        for (day, change) in books.changes {
-            if change == StockDayTotals::default() {
-                continue;
+        for (day, [added, taken_back]) in books.days {
+            if added != taken_back {
+                let mut totals = self.view().stock_day(&day)?;
+                totals.add(&added);
+                totals.subtract(&taken_back);
+                self.put_row(Table::StockDay, day.to_string(), &totals)?;
             }
-            let mut totals = self.view().stock_day(&day)?;
-            totals.add(&change);
-            self.put_row(Table::StockDay, day.to_string(), &totals)?;
+        }
+        Ok(())
+    }
+
+    fn revalue_item(
+        &mut self,
+        item: &ItemId,
+        changes: Vec<(CostKey, CostChange)>,
+        books: &mut Books,
+    ) -> Result<()> {
+        let store = self.view();
+        let place = Place::new(item, None);
+        let mut position = store.position(place)?.unwrap_or_default();
+        let history = &mut position.costs;
+        let mut window = Window {
+            pages: vec![history.latest.clone()],
+            stored: vec![history.latest.clone()],
+            first: history.full.1,
+        };
+
+        let currency = store.settings().currency;
+        for (key, mut change) in changes {
+            // A cost in another currency cannot be added to this store's amounts.
+            if let CostChange::Put(CostEntry { cost, .. }) = &mut change {
+                cost.take_if(|cost| cost.currency != currency);
+            }
+            while !window.pages[0].starts_before(key) && window.extend(&store, item)? {}
+            window.apply(key, change);
+        }
+        while window.is_too_short() && window.extend(&store, item)? {}
+
+        (history.closing, history.stocked) = window.revalue();
+        for (side, pages) in [&window.pages, &window.stored].into_iter().enumerate() {
+            for KeyedEntry { entry, .. } in entries_of(pages) {
+                books.days.entry(entry.day).or_default()[side].add(&entry.totals());
+            }
+        }
+
+        self.pass_on_costs(&window, books)?;
+        self.save_pages(item, window, history)?;
+        self.put_row(place.table(), place.key(), &position)
+    }
+
+    /// Gives the units that have left for another store or item the cost that they now have.
+    fn pass_on_costs(&mut self, window: &Window, books: &mut Books) -> Result<()> {
+        for KeyedEntry { key, entry } in entries_of(&window.pages) {
+            let cost = entry.worth.and_then(|worth| worth.passed_on);
+            match &entry.cause {
+                CostCause::TransferOut(number) if entry.milli != 0 => {
+                    self.restate_shipment(number, key.1, cost)?
+                }
+                CostCause::MergedInto(into) => {
+                    books.change(into, *key, CostChange::Reprice(CostCause::Merged, cost))
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn save_pages(
+        &mut self,
+        item: &ItemId,
+        mut window: Window,
+        history: &mut CostHistory,
+    ) -> Result<()> {
+        let mut latest = window.pages.pop().unwrap_or_default();
+        for (number, (page, stored)) in
+            (window.first..).zip(window.pages.iter().zip(&window.stored))
+        {
+            if page != stored {
+                self.put_row(Table::StockCosts, page_key(item, number), page)?;
+            }
+        }
+
+        if latest.entries.len() >= PAGE_ENTRIES {
+            self.put_row(Table::StockCosts, page_key(item, history.full.1), &latest)?;
+            history.full.1 += 1;
+            self.drop_old_pages(item, history, latest.entries[0].key.0.ms)?;
+            latest = CostPage {
+                opening: history.closing,
+                stocked: history.stocked,
+                entries: Vec::new(),
+            };
+        }
+        history.latest = latest;
+        Ok(())
+    }
+
+    /// Deletes up to two pages for each new one, so that the history also shrinks when an item sells less.
+    fn drop_old_pages(
+        &mut self,
+        item: &ItemId,
+        history: &mut CostHistory,
+        now_ms: u64,
+    ) -> Result<()> {
+        let (first, end) = history.full;
+        for number in (first..end.saturating_sub(PAGES_KEPT_MIN)).take(2) {
+            let key = page_key(item, number);
+            let page: CostPage = self.row_or_default(Table::StockCosts, &key)?;
+            if page
+                .entries
+                .iter()
+                .any(|it| now_ms.saturating_sub(it.key.0.ms) < KEPT_MS)
+            {
+                break;
+            }
+            self.remove_row(Table::StockCosts, key)?;
+            history.full.0 = number + 1;
         }
         Ok(())
     }

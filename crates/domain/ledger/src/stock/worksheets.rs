@@ -14,7 +14,7 @@ use money::UnitCost;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::position::{Stamp, lane_tag};
+use super::position::Stamp;
 use crate::log::apply::Rules;
 use crate::state::store::decode;
 use crate::{Entry, Hlc, Result, Rows, StoreView, Table};
@@ -45,6 +45,16 @@ pub struct Worksheet {
     pub zero: ShelfCount,
     /// How often an undo has reopened the worksheet. Each round is posted once.
     pub round: u32,
+    /// The moment as of which a delivery or a return to a supplier was last posted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub moved: Option<LocalTime>,
+}
+
+impl Worksheet {
+    /// Returns the name with which the movements of the current round begin.
+    pub fn document(&self) -> String {
+        format!("{}/{}", self.id, self.round)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -328,7 +338,7 @@ impl Rules<'_> {
         hlc: Hlc,
         new: &WorksheetRow,
     ) -> Result<()> {
-        let stamp = Stamp::from((hlc.wall_ms, hlc.counter, lane_tag(entry.lane), entry.seq));
+        let stamp = Stamp::from((hlc.wall_ms, hlc.counter, entry.lane.tag(), entry.seq));
         match new {
             WorksheetRow::Sheet(sheet) => {
                 self.keep_latest(&format!("sheet/{}", sheet.id), stamp, sheet)

@@ -88,7 +88,7 @@ fn detects_a_replica_that_missed_a_command() {
 /// if that is intended.
 #[test]
 fn the_state_hash_of_a_fixed_log_is_stable() {
-    expect!["702605eefd4218734b43758632927f2e0da68106bd48d063d8f9ba93e28bddbf"]
+    expect!["04783469bf9abd75dba76429e54d33ef48cad895198c42b0b56d6ceb5529a6ec"]
         .assert_eq(&final_hash());
 }
 

@@ -1067,7 +1067,7 @@ fn day_events() -> Vec<Event> {
     chain(events, moved).map(Event::Drawer).collect()
 }
 
-pub fn stock_operations() -> [StockOperation; 3] {
+pub fn stock_operations() -> [StockOperation; 4] {
     let word = || "12".to_owned();
     [
         StockOperation::Receive {
@@ -1075,6 +1075,9 @@ pub fn stock_operations() -> [StockOperation; 3] {
         },
         StockOperation::Count,
         StockOperation::Adjust { reason: word() },
+        StockOperation::ReturnToSupplier {
+            reference: Some(word()),
+        },
     ]
 }
 
@@ -1145,7 +1148,27 @@ fn other_events() -> Vec<Event> {
         }),
         Event::Training(TrainingEvent::TrainingEnded { by: by(), at }),
     ];
-    chain(moved, others).collect()
+    let (_, movement) = match &moved[0] {
+        Event::Stock(event) => event.movement((1, 2, 3, 4).into()).unwrap(),
+        other => panic!("{other:?} moves no stock"),
+    };
+    let restated = [
+        StockEvent::StockCorrected {
+            movement: Box::new(movement),
+            replaced_milli: 1000,
+            by: by(),
+            at,
+        },
+        StockEvent::StockMerged {
+            from: "milk".into(),
+            into: "whole-milk".into(),
+            lot: Some("L7".to_owned()),
+            milli: 2000,
+            by: by(),
+            at,
+        },
+    ];
+    chain!(moved, restated.map(Event::Stock), others).collect()
 }
 
 /// Returns a sample of every event variant, with extra samples for variants that have several forms.

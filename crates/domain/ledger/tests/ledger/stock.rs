@@ -42,7 +42,6 @@ pub fn counted(
             ..ShelfCount::default()
         },
         before_milli: None,
-        stock_before: None,
         by: "102".into(),
         at,
     })
@@ -77,7 +76,7 @@ pub fn recorded(transfer: StockTransfer) -> Event {
     Event::Stock(StockEvent::TransferRecorded {
         transfer: Box::new(transfer),
         is_new: false,
-        booked: Vec::new(),
+        currency: money::Currency::USD,
         by: "102".into(),
         at: fixed_time(),
     })

@@ -10,7 +10,7 @@ use money::{InvalidData, MILLI_MAX, Quantity, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::StoreId;
+use crate::{BusinessDay, CostCause, CostEntry, StoreId};
 
 /// The maximum length of a transfer's number, and of its other texts, in bytes.
 const NUMBER_BYTES_MAX: usize = 40;
@@ -62,7 +62,7 @@ pub struct StockTransferLine {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lot: Option<String>,
     pub quantity: Quantity,
-    /// The sender's average cost. Only shipped lines have one, and only if the sender knew it.
+    /// The sender's average cost, which follows its corrections. Only shipped lines have one, and only if the sender knew it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost: Option<UnitCost>,
     /// The minimum age in years at which the sender sells the item. Only shipped lines have one.
@@ -116,6 +116,18 @@ pub struct TransferMove<'a> {
     pub is_difference: bool,
 }
 
+impl TransferMove<'_> {
+    /// Returns this movement of the transfer `number` as it is valued.
+    pub fn cost_entry(&self, number: &str, day: BusinessDay) -> CostEntry {
+        let (cause, cost) = match self.milli {
+            _ if self.is_difference => (CostCause::Shrinkage, self.cost),
+            ..0 => (CostCause::TransferOut(number.to_owned()), None),
+            _ => (CostCause::TransferIn, self.cost),
+        };
+        CostEntry::new(day, cause, self.milli, cost)
+    }
+}
+
 fn lines_of(step: Option<&StockTransferStep>) -> &[StockTransferLine] {
     step.map_or(&[], |step| step.lines.as_slice())
 }
@@ -148,12 +160,6 @@ impl StockTransfer {
             (Some(_), None) => StockTransferStage::Shipped,
             (None, None) => StockTransferStage::Requested,
         }
-    }
-
-    /// Returns when the transfer was requested, shipped and received, in Unix milliseconds.
-    pub fn step_times(&self) -> [Option<u64>; 3] {
-        let steps = [&self.requested, &self.shipped, &self.received];
-        steps.map(|step| step.as_ref().map(|step| step.at_ms))
     }
 
     /// Returns whether one of the two stores still has to act.
@@ -202,6 +208,17 @@ impl StockTransfer {
             }
         }
         is_changed
+    }
+
+    /// Takes over the costs of another copy's shipped lines.
+    pub fn take_costs(&mut self, newer: &[StockTransferLine]) {
+        let lines = self.shipped.iter_mut().flat_map(|step| &mut step.lines);
+        for (line, newer) in lines
+            .zip(newer)
+            .filter(|(line, newer)| line.item == newer.item)
+        {
+            line.cost = newer.cost;
+        }
     }
 
     /// Compares the received lines with the shipped ones. The result is empty until both are known.

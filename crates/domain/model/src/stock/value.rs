@@ -1,14 +1,8 @@
-//! The value of an item's stock. This is the only arithmetic of costs.
-//!
-//! The lane that moves stock works out the amounts, and records them on its event. The ledger and the reports
-//! add up those amounts, so they agree in any order. See `node/docs/owners/stock.md`.
+//! An item's quantity and what it is worth.
 
-use catalog::DepartmentId;
 use money::{UnitCost, pro_rata};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::{BusinessDay, LaneId, is_default};
 
 /// An item's quantity and what it is worth.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -63,63 +57,4 @@ impl StockValue {
         self.add(0, opening);
         opening
     }
-
-    /// Takes in a delivery at the last cost. Returns its value, and the correction to the cost of the units
-    /// that were sold before it was entered.
-    pub fn receive(&mut self, milli: i64) -> (i64, i64) {
-        let value = |milli| self.cost.map_or(0, |cost| cost.value_minor(milli));
-        let minor = value(milli);
-        let left = value(self.milli.saturating_add(milli));
-        let was_empty = self.milli <= 0;
-        self.add(milli, minor);
-
-        let excess = self.minor.saturating_sub(left);
-        let correction = if was_empty { excess } else { 0 };
-        self.add(0, correction.saturating_neg());
-        (minor, correction)
-    }
-}
-
-/// The amounts that one movement other than a sale books, in minor units.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct StockBooking {
-    pub day: BusinessDay,
-    pub department: DepartmentId,
-    /// The value of the units. It is negative if they leave.
-    pub minor: i64,
-    /// The value that moves from the stock to the cost of sales, because earlier sales had the wrong cost.
-    #[serde(default, skip_serializing_if = "is_default")]
-    pub correction: i64,
-    /// The item's last cost before the movement.
-    pub previous: Option<UnitCost>,
-    /// The item's last cost after the movement.
-    pub cost: Option<UnitCost>,
-    /// Identifies a movement that two disconnected lanes may both record. Only the earliest copy counts.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub document: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub undoes: Option<UndoneDelivery>,
-}
-
-/// The delivery that a movement takes back.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct UndoneDelivery {
-    pub lane: LaneId,
-    pub seq: u64,
-    /// The time of the delivery in Unix milliseconds.
-    pub at_ms: u64,
-    /// The change in the value of opening stock, if the delivery had given the item its first cost.
-    pub opening: i64,
-    /// The change in shrinkage, if the delivery had given write-offs the wrong cost.
-    pub shrinkage: i64,
-}
-
-/// The result of valuing an item's movements again.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct ReplayedStock {
-    pub stock: StockValue,
-    /// The value that is added to opening stock.
-    pub opening: i64,
-    /// The value of the losses, less the shrinkage that has been booked for them.
-    pub shrinkage: i64,
 }

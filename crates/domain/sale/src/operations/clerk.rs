@@ -5,15 +5,20 @@ use std::collections::BTreeMap;
 
 use catalog::Employee;
 use model::{
-    Cashier, CustomerCommand, EnteredStockLine, Event, LaneId, Register, StockEvent,
-    StockOperation, StockTransferAction,
+    BusinessDay, Cashier, CustomerCommand, EnteredStockLine, Event, LaneId, LocalTime, Refusal,
+    Register, StockBooking, StockCorrection, StockEvent, StockMovement, StockOperation, StockStamp,
+    StockTransferAction, format_milli,
 };
 
-use super::costs::Costing;
-use super::stock::{StockArgs, move_stock};
+use money::{MILLI_MAX, QuantityError};
+
+use super::stock::{StockArgs, booking, move_stock, on_hand_milli};
 use super::transfers::decide_numbered;
 use crate::session::employees::Operator;
 use crate::{Context, Decider, Decision};
+
+/// The reason of the adjustment that undoes a count.
+const UNDO: &str = "undo";
 
 /// An employee whom the caller has already authenticated.
 pub struct OfficeClerk<'a> {
@@ -60,31 +65,134 @@ impl<'a> OfficeClerk<'a> {
         move_stock(&Operator::alone(&self.cashier), &args, operation, self.ctx)
     }
 
-    /// Books the lines of a delivery together. They count once, however many lanes post the same `document`.
-    pub fn post_delivery(&self, document: &str, lines: Vec<Event>) -> Vec<Event> {
-        let mut events = Costing::new(self.ctx).book_events(lines);
+    /// Books the lines of a delivery or a return to a supplier as of the time at which they `moved`. They count once,
+    /// however many lanes post the same `document`.
+    pub fn post_lines(
+        &self,
+        document: &str,
+        moved: LocalTime,
+        mut lines: Vec<Event>,
+    ) -> Vec<Event> {
         let mut repeats = BTreeMap::new();
-        for event in &mut events {
+        for event in &mut lines {
             if let Event::Stock(StockEvent::StockMoved {
-                item,
-                lot,
-                booked: Some(booked),
-                ..
+                item, lot, booked, ..
             }) = event
             {
                 let place = format!("{item}/{}", lot.as_deref().unwrap_or_default());
                 let repeat: &mut u32 = repeats.entry(place.clone()).or_default();
                 *repeat += 1;
-                booked.document = Some(format!("{document}/{repeat}/{place}"));
+                *booked = Some(Box::new(StockBooking {
+                    document: Some(format!("{document}/{repeat}/{place}")),
+                    ..booking(moved, self.ctx)
+                }));
             }
         }
-        events
+        lines
     }
 
-    /// Returns the movements that undo these journal entries. The caller checks the permissions, and leaves out
-    /// the items that have been counted since.
-    pub fn undo_stock(&self, entries: Vec<(LaneId, u64, StockEvent)>) -> Vec<Event> {
-        Costing::new(self.ctx).undo(entries, &self.cashier.employee)
+    /// Returns the moment as of which goods count that moved on `day`: now if that is today, and otherwise the start
+    /// of the day.
+    pub fn moment_on(&self, day: BusinessDay) -> LocalTime {
+        let hour = self.ctx.settings().day_starts_at_hour;
+        let now = self.ctx.now;
+        if day >= now.business_day_starting_at(hour) {
+            now
+        } else {
+            day.start(hour, now)
+        }
+    }
+
+    /// Decides the correction of the `known` version of a movement. The caller checks the permissions.
+    pub fn correct_stock(&self, known: &StockMovement, new: &StockCorrection) -> Decision {
+        if !(0..=MILLI_MAX).contains(&new.milli) {
+            return Err(Refusal::bad_quantity(QuantityError::OutOfRange(
+                format_milli(new.milli),
+            )));
+        }
+        if new
+            .cost
+            .is_some_and(|cost| !cost.is_valid() || cost.currency != self.ctx.currency())
+        {
+            return Err(Refusal::BadCost);
+        }
+
+        let (sign, cost) = match known.operation {
+            StockOperation::Receive { .. } => (1, new.cost),
+            StockOperation::ReturnToSupplier { .. } => (-1, new.cost),
+            _ => (if known.milli > 0 { 1 } else { -1 }, None),
+        };
+        let mut movement = StockMovement {
+            milli: new.milli * sign,
+            cost,
+            ..known.clone()
+        };
+        if new.day != known.day {
+            let moved = self.moment_on(new.day);
+            let entered = StockStamp {
+                ms: self.ctx.now.unix_ms,
+                lane: 0,
+                ..known.stamp
+            };
+            movement.stamp = entered.dated(moved.unix_ms);
+            movement.day = booking(moved, self.ctx).day;
+        }
+
+        Ok(vec![Event::Stock(StockEvent::StockCorrected {
+            movement: Box::new(movement),
+            replaced_milli: known.milli,
+            by: self.cashier.employee.clone(),
+            at: self.ctx.now,
+        })])
+    }
+
+    /// Returns the adjustment that takes back the variance of the count in a lane's entry `seq`, right after the
+    /// shelf was `counted`. The caller checks that no later count has replaced it.
+    pub fn undo_count(
+        &self,
+        (lane, seq): (LaneId, u64),
+        counted: LocalTime,
+        count: StockEvent,
+    ) -> Option<Event> {
+        let StockEvent::StockCounted {
+            item,
+            code,
+            lot,
+            count,
+            before_milli,
+            ..
+        } = count
+        else {
+            return None;
+        };
+
+        let milli = before_milli.unwrap_or(0).saturating_sub(count.milli);
+        // A first count was opening stock, so taking it back is no loss.
+        let operation = match before_milli {
+            None => StockOperation::Count,
+            Some(_) => StockOperation::Adjust {
+                reason: UNDO.to_owned(),
+            },
+        };
+        let booked = StockBooking {
+            moved_ms: Some(counted.unix_ms.saturating_add(1)),
+            document: Some(format!("{UNDO}/{lane}/{seq}")),
+            ..booking(counted, self.ctx)
+        };
+        (milli != 0).then(|| {
+            Event::Stock(StockEvent::StockMoved {
+                before_milli: on_hand_milli(&item, lot.as_deref(), self.ctx),
+                item,
+                code,
+                lot,
+                operation,
+                milli,
+                cost: None,
+                booked: Some(Box::new(booked)),
+                by: self.cashier.employee.clone(),
+                at: self.ctx.now,
+            })
+        })
     }
 
     /// Decides a step of a transfer. A new transfer is numbered with `serial`, which this lane must never

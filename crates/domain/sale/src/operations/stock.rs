@@ -6,12 +6,11 @@
 use catalog::{Item, ItemId};
 use i18n::Note;
 use model::{
-    COUNT_LANES_MAX, Event, Refusal, ShelfCount, StockEvent, StockOperation, format_milli,
-    truncate_text,
+    COUNT_LANES_MAX, Event, Refusal, ShelfCount, StockBooking, StockEvent, StockOperation,
+    format_milli, truncate_text,
 };
 use money::{MILLI_MAX, Quantity, QuantityError, UnitCost};
 
-use super::costs::Costing;
 use super::stock_review::{KnownStock, review_stock};
 use super::transfers::review_transfer;
 use crate::cart::barcodes::find_item;
@@ -134,6 +133,15 @@ pub(super) fn on_hand_milli(item: &ItemId, lot: Option<&str>, ctx: &Context<'_>)
     }
 }
 
+/// Returns the place in the books of goods that moved at a time.
+pub(super) fn booking(moved: model::LocalTime, ctx: &Context<'_>) -> StockBooking {
+    StockBooking {
+        day: moved.business_day_starting_at(ctx.settings().day_starts_at_hour),
+        moved_ms: (moved != ctx.now).then_some(moved.unix_ms),
+        document: None,
+    }
+}
+
 /// Records a delivery, a count or an adjustment of a scanned item, unless it looks like a mistake.
 pub(crate) fn move_stock(
     operator: &Operator<'_>,
@@ -220,19 +228,29 @@ fn decide_movement(
 
     let currency = ctx.currency();
     let cost = args.cost.map(|cost| {
-        if !matches!(operation, StockOperation::Receive { .. }) {
+        if !matches!(
+            operation,
+            StockOperation::Receive { .. } | StockOperation::ReturnToSupplier { .. }
+        ) {
             return Err(Refusal::BadCost);
         }
         UnitCost::parse(cost, currency).ok_or(Refusal::BadCost)
     });
     let cost = cost.transpose()?;
 
+    let trimmed = |reference: &Option<String>| {
+        let text = reference.as_deref().map(str::trim);
+        text.filter(|text| !text.is_empty()).map(truncate_text)
+    };
     let (operation, sign, text) = match operation {
         StockOperation::Count => return count(operator, found, code, text, ctx),
         StockOperation::Receive { reference } => {
-            let reference = reference.as_deref().map(str::trim);
-            let reference = reference.filter(|text| !text.is_empty()).map(truncate_text);
+            let reference = trimmed(reference);
             (StockOperation::Receive { reference }, 1, text)
+        }
+        StockOperation::ReturnToSupplier { reference } => {
+            let reference = trimmed(reference);
+            (StockOperation::ReturnToSupplier { reference }, -1, text)
         }
         StockOperation::Adjust { reason } => {
             let reason = require_reason(reason)?;
@@ -256,7 +274,7 @@ fn decide_movement(
             milli: part.quantity.milli() * sign,
             before_milli: on_hand_milli(&part.item.id, part.lot.as_deref(), ctx),
             cost: costs.get(at).copied(),
-            booked: None,
+            booked: Some(Box::new(booking(ctx.now, ctx))),
             lot: part.lot,
             item: part.item.id,
             code: code.to_owned(),
@@ -264,7 +282,7 @@ fn decide_movement(
             at: ctx.now,
         })
     });
-    Ok(Costing::new(ctx).book_events(events.collect()))
+    Ok(events.collect())
 }
 
 fn count(
@@ -299,7 +317,7 @@ fn count(
             taken: None,
         },
         before_milli: on_hand_milli(&item.id, lot.as_deref(), ctx),
-        stock_before: Some(ctx.queries.stock_value(&item.id)),
+
         lot,
         item: item.id,
         code: code.to_owned(),

@@ -43,7 +43,9 @@ pub fn review_stock(
             before.milli.map_or(0, |old| milli.saturating_sub(old)),
             LARGE_DIFFERENCE_USD,
         ),
-        StockOperation::Adjust { .. } => (milli, LARGE_DIFFERENCE_USD),
+        StockOperation::Adjust { .. } | StockOperation::ReturnToSupplier { .. } => {
+            (milli, LARGE_DIFFERENCE_USD)
+        }
         StockOperation::Receive { .. } => (milli, LARGE_DELIVERY_USD),
     };
     let minor = money::pro_rata(item.price.minor(), change.saturating_abs(), 1000);

@@ -11,7 +11,6 @@ use model::{
     format_milli, truncate_text,
 };
 
-use super::costs::Costing;
 use super::stock::{find_stocked, on_hand_milli, require_lots, stocked_parts};
 use super::stock_review::{KnownStock, review_stock};
 use crate::cart::kits;
@@ -102,11 +101,12 @@ pub(crate) fn decide_numbered(
     let event = Event::Stock(StockEvent::TransferRecorded {
         transfer: Box::new(transfer),
         is_new,
-        booked: Vec::new(),
+        currency: ctx.currency(),
+
         by: operator.id(),
         at: ctx.now,
     });
-    Ok(Costing::new(ctx).book_events(vec![event]))
+    Ok(vec![event])
 }
 
 /// Reviews the latest step of a transfer. A shipment is a delivery in reverse, and what arrives beyond it is a find.

@@ -16,7 +16,7 @@ use money::Money;
 use promotions::CompiledBook;
 
 use crate::input::{min_amount, parse_amount};
-use crate::operations::costs::Costing;
+use crate::operations::costs::cost_receipt;
 use crate::payment::{ebt, funding};
 use crate::pricing::{reprice, terms};
 use crate::returns::refunds::RefundPlan;
@@ -433,7 +433,7 @@ impl<'a> PaymentState<'a> {
                 training: register.is_training,
             },
         };
-        receipt.detail.costs = Costing::new(ctx).cost_receipt(&receipt);
+        receipt.detail.costs = cost_receipt(&receipt, ctx);
         receipt.detail.funding = funding::for_receipt(&receipt, ctx.reference);
         receipt
     }

@@ -170,7 +170,9 @@ fn stock_action(operation: &StockOperation) -> Text {
     match operation {
         StockOperation::Receive { .. } => action::RECEIVE_STOCK,
         StockOperation::Count => action::COUNT_STOCK,
-        StockOperation::Adjust { .. } => action::ADJUST_STOCK,
+        StockOperation::Adjust { .. } | StockOperation::ReturnToSupplier { .. } => {
+            action::ADJUST_STOCK
+        }
     }
 }
 

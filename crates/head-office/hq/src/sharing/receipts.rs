@@ -257,9 +257,14 @@ fn sold(tx: &Tx<'_>, code: &str, requester: StoreId) -> Result<Option<Sold>> {
 }
 
 fn find_receipt(tx: &Tx<'_>, store: StoreId, code: &str) -> Result<Option<HqReceipt>> {
-    let Some(sold) = sold(tx, code, store)? else {
+    let Some(mut sold) = sold(tx, code, store)? else {
         return Ok(None);
     };
+
+    // The receipt has its lane's estimate, which a correction may have changed since.
+    if let Some(costs) = tx.reports(|db| reports::receipt_costs(db, sold.by, &sold.receipt))? {
+        sold.receipt.detail.costs = costs;
+    }
     let mut returns = uploaded_returns(tx, code)?;
     for (by, reported) in reported_returns(tx, code)? {
         let known = returns.entry(by).or_default();

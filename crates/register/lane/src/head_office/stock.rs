@@ -81,8 +81,8 @@ pub(crate) async fn refresh_stores(register: &RegisterHandle, link: &dyn HqLink)
 struct Reported {
     levels: BTreeMap<ItemId, (model::StockValue, i64)>,
     days: BTreeMap<BusinessDay, StockDayTotals>,
-    /// The times of each transfer's steps.
-    transfers: BTreeMap<String, [Option<u64>; 3]>,
+    /// The digest of each transfer.
+    transfers: BTreeMap<String, u64>,
     /// The journal heads and the day at the last complete comparison.
     state: Option<(BTreeMap<LaneId, Head>, u64)>,
 }
@@ -151,7 +151,7 @@ impl Reporter {
         for transfer in report.transfers {
             reported
                 .transfers
-                .insert(transfer.number.clone(), transfer.step_times());
+                .insert(transfer.number.clone(), ledger::transfer_digest(&transfer));
         }
         for number in announced {
             reported.transfers.remove(&number);
@@ -219,10 +219,10 @@ impl Reporter {
         let mut after = String::new();
         loop {
             let mut page = read(core, |store| {
-                store.stock_transfer_times(&after, TRANSFER_PAGE_ROWS)
+                store.stock_transfer_digests(&after, TRANSFER_PAGE_ROWS)
             })?;
             let next = page.keys().nth(TRANSFER_PAGE_ROWS - 1).cloned();
-            page.retain(|number, times| self.reported.transfers.get(number) != Some(times));
+            page.retain(|number, digest| self.reported.transfers.get(number) != Some(digest));
 
             for numbers in Vec::from_iter(page.into_keys()).chunks(HQ_STOCK_TRANSFERS_MAX) {
                 let transfers = read(core, |store| {

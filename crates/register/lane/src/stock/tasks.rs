@@ -8,8 +8,8 @@ use api::{LaneProblem, StockTaskReply};
 use catalog::{Permission, RecordId, Role};
 use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq};
 use model::{
-    EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, StockTask,
-    StockTaskLine, format_milli,
+    EnteredStockLine, Event, LocalTime, Refusal, StockCorrection, StockEvent, StockOperation,
+    StockStamp, StockTask, StockTaskLine, format_milli,
 };
 use sale::{Context, OfficeClerk};
 
@@ -96,7 +96,9 @@ impl StockDesk<'_> {
             StockTask::Post {
                 sheet,
                 zeroes_uncounted,
-            } => self.post(&sheet, zeroes_uncounted).await,
+                day,
+            } => self.post(&sheet, zeroes_uncounted, day).await,
+            StockTask::Correct(lines) => self.correct(&lines).await,
             StockTask::Undo { lane, first, last } => self.undo(lane, first, last).await,
         }
     }
@@ -132,6 +134,9 @@ impl StockDesk<'_> {
         if let StockOperation::Adjust { reason: text }
         | StockOperation::Receive {
             reference: Some(text),
+        }
+        | StockOperation::ReturnToSupplier {
+            reference: Some(text),
         } = operation
         {
             self.refuse_card_data(text)?;
@@ -165,8 +170,8 @@ impl StockDesk<'_> {
         lane: LaneId,
         first: Seq,
         last: Seq,
-    ) -> Answer<Vec<(Seq, u64, StockEvent)>> {
-        let mut events = Vec::<(Seq, u64, StockEvent)>::new();
+    ) -> Answer<Vec<(StockStamp, StockEvent)>> {
+        let mut events = Vec::<(StockStamp, StockEvent)>::new();
         let mut next = first;
 
         while next <= last {
@@ -199,7 +204,8 @@ impl StockDesk<'_> {
                         let is_own = events
                             .first()
                             .is_none_or(|(.., one)| one.at() == event.at());
-                        events.extend(is_own.then_some((seq, hlc.wall_ms, event)));
+                        let stamp = StockStamp::from((hlc.wall_ms, hlc.counter, lane.tag(), seq));
+                        events.extend(is_own.then_some((stamp, event)));
                     }
                     Fact::Audit {
                         action: AuditAction::SubmittedForm(_),
@@ -214,45 +220,90 @@ impl StockDesk<'_> {
         Ok(events)
     }
 
-    /// Returns an event as it has to be undone, or `None` if a later count has already made up for it.
-    fn undoable(&self, mut written_ms: u64, mut event: StockEvent) -> Answer<Option<StockEvent>> {
-        let (item, lot) = match &mut event {
-            StockEvent::StockMoved {
-                item,
-                lot,
-                operation,
-                ..
-            } => {
-                self.require(operation.permission())?;
-                (item, lot)
-            }
-            StockEvent::StockCounted {
-                item,
-                lot,
-                count,
-                before_milli,
-                ..
-            } => {
-                self.require(Permission::CountStock)?;
-                let counted_ms = count.taken.map_or(written_ms, |(_, ms)| ms);
-                written_ms = counted_ms.max(count.replaces_ms.saturating_add(1));
+    async fn correct(&self, lines: &[StockCorrection]) -> TaskResult {
+        self.store.check_permit(&self.caller.actor, Permit::Edit)?;
 
-                // Late sales may have corrected the variance since.
-                let latest = self
-                    .store
-                    .view_tentative(|store| store.latest_count(item, lot.as_deref()))?;
-                if let Some(variance) = latest.and_then(|it| it.variance_milli) {
-                    *before_milli = Some(count.milli.saturating_sub(variance));
-                }
-                (item, lot)
+        let mut facts = Vec::new();
+        for line in lines {
+            let Some(known) = self
+                .store
+                .view_tentative(|store| store.stock_movement(&line.document))?
+            else {
+                return Ok(StockTaskReply::Gone);
+            };
+            self.require(known.operation.permission())?;
+            if !self
+                .store
+                .view_tentative(|store| store.can_revalue_from(&known.item, known.stamp))?
+            {
+                return Ok(StockTaskReply::TooOld);
             }
-            StockEvent::TransferRecorded { .. } => return Err(forbidden(Role::Manager)),
+            facts.extend(
+                self.decide(|clerk| clerk.correct_stock(&known, line))?
+                    .into_iter()
+                    .map(event_fact),
+            );
+        }
+
+        self.write(facts).await?;
+        Ok(StockTaskReply::Done(None))
+    }
+
+    /// Returns the events that undo the one with this stamp, or `None` if a later count has replaced it.
+    fn undo_event(
+        &self,
+        lane: LaneId,
+        stamp: StockStamp,
+        mut event: StockEvent,
+    ) -> Answer<Option<Vec<Event>>> {
+        if let Some((_, original)) = event.movement(stamp) {
+            self.require(original.operation.permission())?;
+            let latest = self
+                .store
+                .view_tentative(|store| store.stock_movement(&original.document))?;
+            let known = latest.unwrap_or(original);
+            return self
+                .decide(|clerk| clerk.correct_stock(&known, &known.undone()))
+                .map(Some);
+        }
+
+        let StockEvent::StockCounted {
+            item,
+            lot,
+            count,
+            before_milli,
+            at,
+            ..
+        } = &mut event
+        else {
+            return Err(forbidden(Role::Manager));
         };
+        self.require(Permission::CountStock)?;
 
-        let counted_ms = self
-            .store
-            .view_tentative(|store| store.count_rank_ms(item, lot.as_deref()))?;
-        Ok((counted_ms <= written_ms).then_some(event))
+        let unix_ms = count.taken.map_or(stamp.ms, |(_, ms)| ms);
+        let counted = LocalTime { unix_ms, ..*at };
+        let (latest, latest_rank_ms) = self.store.view_tentative(|store| {
+            Ok((
+                store.latest_count(item, lot.as_deref())?,
+                store.count_rank_ms(item, lot.as_deref())?,
+            ))
+        })?;
+        if latest_rank_ms > unix_ms.max(count.replaces_ms.saturating_add(1)) {
+            return Ok(None);
+        }
+
+        // Late sales may have corrected the variance since.
+        if let Some(variance) = latest.and_then(|it| it.variance_milli) {
+            *before_milli = Some(count.milli.saturating_sub(variance));
+        }
+        self.decide(|clerk| {
+            Ok(Vec::from_iter(clerk.undo_count(
+                (lane, stamp.seq),
+                counted,
+                event,
+            )))
+        })
+        .map(Some)
     }
 
     async fn undo(&self, lane: LaneId, first: Seq, last: Seq) -> TaskResult {
@@ -266,11 +317,12 @@ impl StockDesk<'_> {
         }
 
         let count = events.len();
-        for (seq, written_ms, event) in events {
-            undone.extend(
-                self.undoable(written_ms, event)?
-                    .map(|event| (lane, seq, event)),
-            );
+        for (stamp, event) in events {
+            // A correction is taken back by correcting again, which needs a manager.
+            if let StockEvent::StockCorrected { .. } = event {
+                return Err(forbidden(Role::Manager));
+            }
+            undone.extend(self.undo_event(lane, stamp, event)?);
         }
         if undone.is_empty() {
             return Ok(StockTaskReply::Recounted);
@@ -284,8 +336,7 @@ impl StockDesk<'_> {
             None
         };
 
-        let events = self.decide(|clerk| Ok(clerk.undo_stock(undone)))?;
-        let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
+        let mut facts = Vec::from_iter(undone.into_iter().flatten().map(event_fact));
         facts.extend(reopened);
         self.write(facts).await?;
         Ok(StockTaskReply::Done(None))

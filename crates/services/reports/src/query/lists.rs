@@ -7,7 +7,7 @@ use money::Money;
 use super::local_names;
 use crate::db::{Bindings, Result, key_text};
 use crate::derive::Tag;
-use crate::movements::Movement;
+use crate::movements::{Movement, Source};
 use crate::origin::Origin;
 use crate::rollup::Kind;
 use crate::value::{Cbor, Columns, FromSqlRow, ToSqlValue};
@@ -280,7 +280,10 @@ pub fn stock_movements(
     let read = |moved: Movement| StockMovementRow {
         source: moved.origin.to_source(),
         value: moved.value(),
-        previous_cost: moved.booking().and_then(|booked| booked.previous),
+        previous_cost: moved.previous_cost(),
+        document: moved
+            .document
+            .filter(|_| matches!(moved.valued.source, Some(Source::Version(_)))),
         item: ItemId(moved.item),
         cause: moved.cause.unwrap_or(MovementCause::Sale),
         milli: moved.milli,

@@ -41,6 +41,24 @@ fn lamps(quantity: &str) -> EnteredStockLine {
     }
 }
 
+fn undo(
+    clerk: &OfficeClerk<'_>,
+    entry: &Entry,
+    known: &Option<model::StockMovement>,
+) -> Vec<Event> {
+    match (known, entry.event()) {
+        (Some(known), _) => clerk.correct_stock(known, &known.undone()).unwrap(),
+        (None, Some(Event::Stock(count))) => {
+            let counted = LocalTime {
+                unix_ms: entry.timestamp().unwrap().wall_ms,
+                ..count.at()
+            };
+            Vec::from_iter(clerk.undo_count((entry.lane, entry.seq), counted, count))
+        }
+        _ => Vec::new(),
+    }
+}
+
 fn manager() -> catalog::Employee {
     catalog::Employee {
         role: Role::Manager,
@@ -148,11 +166,25 @@ impl Shop {
         self.tasks.push(entries);
     }
 
+    /// Returns the version of an entry's movement that a register knows.
+    fn movement(&self, side: usize, entry: &Entry) -> Option<model::StockMovement> {
+        let Some(Event::Stock(event)) = entry.event() else {
+            return None;
+        };
+        let (_, original) = event.movement((0, 0, entry.lane.tag(), entry.seq).into())?;
+        self.sides[side]
+            .store
+            .view()
+            .stock_movement(&original.document)
+            .unwrap()
+    }
+
     /// Takes a step at register 1, or at register 2 if it starts with `b`.
     fn step(&mut self, step: &str) {
         self.now.unix_ms += 60_000;
         let (side, step) = step.strip_prefix("b ").map_or((0, step), |step| (1, step));
         let receive = StockOperation::Receive { reference: None };
+        let now = self.now;
         let moved = |clerk: &OfficeClerk<'_>,
                      operation: &StockOperation,
                      quantity: &str,
@@ -182,7 +214,7 @@ impl Shop {
                 let lines = lines
                     .chunks(2)
                     .flat_map(|line| moved(clerk, &receive, line[0], Some(line[1])));
-                clerk.post_delivery("sheet", lines.collect())
+                clerk.post_lines("sheet", now, lines.collect())
             }),
             ["transfer", quantity] => self.task(side, |clerk| {
                 let action = StockTransferAction::Receive {
@@ -192,12 +224,36 @@ impl Shop {
             }),
             ["undo", task] => {
                 let entries = self.tasks[task.parse::<usize>().unwrap() - 1].iter();
-                let entries = Vec::from_iter(entries.filter_map(|entry| match entry.event()? {
-                    Event::Stock(event) => Some((entry.lane, entry.seq, event)),
-                    _ => None,
-                }));
-                self.task(side, |clerk| clerk.undo_stock(entries));
+                let entries = Vec::from_iter(
+                    entries.map(|entry| (entry.clone(), self.movement(side, entry))),
+                );
+                self.task(side, |clerk| {
+                    Vec::from_iter(
+                        entries
+                            .iter()
+                            .flat_map(|(entry, known)| undo(clerk, entry, known)),
+                    )
+                });
             }
+            ["correct", task, quantity, new_cost] => {
+                let entry = &self.tasks[task.parse::<usize>().unwrap() - 1][0];
+                let known = self.movement(side, entry).unwrap();
+                let milli = quantity.parse::<i64>().unwrap() * 1000;
+                let new = model::StockCorrection {
+                    milli,
+                    cost: cost(new_cost),
+                    ..known.undone()
+                };
+                self.task(side, |clerk| clerk.correct_stock(&known, &new).unwrap());
+            }
+            ["send", quantity, ref cost @ ..] => self.task(side, |clerk| {
+                moved(
+                    clerk,
+                    &StockOperation::ReturnToSupplier { reference: None },
+                    quantity,
+                    cost.first().copied(),
+                )
+            }),
             ["price", price] => self.import(
                 side,
                 vec![Record::Stock {
@@ -330,19 +386,64 @@ fn an_undo_corrects_write_offs_as_shrinkage() {
 }
 
 #[test]
-fn a_unit_that_was_sold_without_a_cost_returns_at_the_average() {
+fn a_unit_that_was_sold_without_a_cost_returns_as_opening_stock() {
     let back = "return 1-000001 1, cash";
-    check(
-        &format!("sell 1, receive 3 50, {back}"),
-        [4, 20_000, -5000, 0],
-    );
+    check(&format!("sell 1, receive 3 50, {back}"), [4, 20_000, 0, 0]);
     check(
         &format!("sell 1, receive 3 50, {back}, sell 1"),
-        [3, 15_000, 0, 0],
+        [3, 15_000, 5000, 0],
     );
     check(
         &format!("sell 1, receive 3 50, receive 3 500, {back}, undo 2"),
-        [4, 20_000, -5000, 0],
+        [4, 20_000, 0, 0],
+    );
+}
+
+#[test]
+fn a_correction_restates_everything_since_the_delivery() {
+    check(
+        "receive 10 3, sell 2, count 8, correct 1 10 30",
+        [8, 24_000, 6000, 0],
+    );
+    check(
+        "receive 100 30, sell 2, count 8, correct 1 10 30",
+        [8, 24_000, 6000, 0],
+    );
+    check(
+        "receive 10 3, lose 1, count 8, correct 1 10 30",
+        [8, 24_000, 0, 6000],
+    );
+    check("receive 10, sell 2, correct 1 10 30", [8, 24_000, 6000, 0]);
+    check(
+        "receive 10 3, sell 2, return 1-000001 1 x 1, cash, send 1, correct 1 10 30",
+        [8, 24_000, 3000, 0],
+    );
+    check(
+        "receive 10 3, split, b sell 2, correct 1 10 20, b correct 1 10 30",
+        [8, 24_000, 6000, 0],
+    );
+}
+
+#[test]
+fn undoing_a_first_count_is_no_shrinkage() {
+    check("price 3, count 500, undo 1", [0, 0, 0, 0]);
+}
+
+#[test]
+fn a_return_to_the_supplier_is_no_shrinkage() {
+    check("receive 10 30, send 3", [7, 21_000, 0, 0]);
+    check(
+        "receive 10 30, receive 10 40, send 3 40",
+        [17, 58_000, 0, 0],
+    );
+    check("receive 3 30, send 3 25", [0, 0, 0, 1500]);
+}
+
+#[test]
+fn a_return_after_a_late_delivery_has_the_real_cost() {
+    check(
+        "receive 1 20, sell 1, sell 1, receive 5 30, return 1-000002 1, cash",
+        [5, 15_000, 2000, 0],
     );
 }
 

@@ -2,7 +2,7 @@
 
 use catalog::Item;
 use maud::{Markup, html};
-use model::{StockOperation, StockTaskLine};
+use model::{BusinessDay, StockOperation, StockTaskLine};
 use money::{Quantity, UnitCost};
 
 use super::cost_text;
@@ -12,6 +12,7 @@ use crate::{Cx, OfficeResult, Permit, t};
 
 const LOT_CHARS_MAX: usize = 40;
 const CASE_UNITS_MAX: i64 = 10_000;
+const BACKDATED_DAYS_MAX: u16 = 365;
 
 /// The reasons for a write-off, as they are journaled, and their messages.
 pub(crate) const REASONS: [(&str, &str); 6] = [
@@ -88,13 +89,7 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
         .if_given("case", |cx, name| cx.read_integer(name, 1, CASE_UNITS_MAX))
         .unwrap_or(1);
 
-    let cost = cx.if_given("cost", |cx, name| {
-        cx.read(
-            name,
-            t!(cx, "form-bad-amount", example = cx.number("1.25")),
-            |text| UnitCost::parse(&cx.plain_amount(text)?, cx.currency()),
-        )
-    });
+    let cost = cx.if_given("cost", read_cost);
 
     let line = StockTaskLine {
         item: item.id.clone(),
@@ -103,6 +98,24 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
         cost: cost.map(|cost| cost.mul_ratio(1, units.into())),
     };
     (!cx.has_errors() && !cx.has(crate::form::DECLINED)).then_some(line)
+}
+
+pub(crate) fn read_cost(cx: &Cx, name: &str) -> Option<UnitCost> {
+    let error = t!(cx, "form-bad-amount", example = cx.number("1.25"));
+    cx.read(name, error, |text| {
+        UnitCost::parse(&cx.plain_amount(text)?, cx.currency())
+    })
+}
+
+/// Reads the day on which goods moved.
+pub(super) fn read_past_day(cx: &Cx, name: &str) -> Option<BusinessDay> {
+    let day = cx.read_day(name)?;
+    let today = cx.site.today;
+    if day > today || day.after_days(BACKDATED_DAYS_MAX) < today {
+        cx.reject(name, "stock-bad-day");
+        return None;
+    }
+    Some(day)
 }
 
 /// Asks about a line whose effect is large, unless the user has confirmed it.

@@ -18,8 +18,9 @@ use crate::widgets::{self, Tint};
 use crate::{Cx, PageResult, Permit, SiteRecords, t};
 
 /// Each cause, its value in a URL, and its message.
-const CAUSES: [(MovementCause, &str, &str); 8] = [
+const CAUSES: [(MovementCause, &str, &str); 9] = [
     (MovementCause::Delivery, "delivery", "stock-delivery"),
+    (MovementCause::SupplierReturn, "supplier", "stock-return"),
     (MovementCause::Count, "count", "stock-cause-count"),
     (
         MovementCause::Adjustment,
@@ -83,6 +84,24 @@ pub(super) fn movements(cx: &Cx) -> PageResult {
     section(cx, &records, body)
 }
 
+fn correction_link(cx: &Cx, row: &StockMovementRow) -> Option<Markup> {
+    let document = row
+        .document
+        .as_ref()
+        .filter(|_| cx.may(Permit::Edit) && !cx.site.is_head_office)?;
+    let url = cx.url(
+        "/stock/correct",
+        &[("document", document), ("back", &cx.own_url())],
+    );
+    Some(html! { a href=(url) { (t!(cx, "stock-correct")) } })
+}
+
+fn cause_cell(cx: &Cx, row: &StockMovementRow, cause: String) -> DataCell {
+    let shown =
+        html! { (cause) @if let Some(link) = correction_link(cx, row) { small { (link) } } };
+    DataCell::new(shown, cause)
+}
+
 fn movement_table<'a>(
     cx: &'a Cx,
     records: &SiteRecords,
@@ -118,7 +137,7 @@ fn movement_table<'a>(
         let reference = entry::describe_reason(cx, &row.reference);
         let name = html! {
             a href=(cx.here(&[("item", &item.0)])) { (item_name(records, item)) }
-            small.narrow-only { (cause) " · " (cx.when(at_ms)) @if !reference.is_empty() { " · " (reference) } }
+            small.narrow-only { (cause) " · " (cx.when(at_ms)) @if !reference.is_empty() { " · " (reference) } @if let Some(link) = correction_link(cx, row) { " · " (link) } }
         };
 
         let employee = records.employees.get(&row.source.by.as_str().into());
@@ -132,7 +151,7 @@ fn movement_table<'a>(
         let mut cells = vec![
             DataCell::new(name, item_name(records, item)),
             DataCell::time(cx, at_ms),
-            DataCell::text(cause),
+            cause_cell(cx, row, cause),
             DataCell::text(reference),
             DataCell::text(store.unwrap_or(by)),
             quantity_cell(cx, records, item, row.milli),

@@ -7,7 +7,7 @@ use catalog::RecordId;
 use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::{Markup, html};
 use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
-use model::{StockOperation, StockTask, StockTaskLine, WorksheetKind};
+use model::{ShelfCount, StockOperation, StockTask, StockTaskLine, WorksheetKind};
 
 use super::{
     amount, amount_cell, confirm, cost_text, employee_name, entry, item_name, may, name_cell,
@@ -28,6 +28,7 @@ pub(super) fn url(cx: &Cx, id: &str) -> String {
 pub(super) fn title(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> String {
     let (kind, part) = match &sheet.kind {
         WorksheetKind::Delivery => ("stock-delivery", None),
+        WorksheetKind::SupplierReturn => ("stock-return", None),
         WorksheetKind::ShelfCount => ("stock-cause-count", None),
         WorksheetKind::FullCount(None) => {
             ("stock-cause-count", Some(t!(cx, "stock-all-departments")))
@@ -60,6 +61,24 @@ pub(super) fn load(
     }
     lines.retain(|line| !line.is_removed);
     lines.sort_by_key(|line| Reverse(line.at.unix_ms));
+
+    if let (WorksheetState::Posted, Some(at)) = (sheet.state, sheet.moved) {
+        let posted = read_ledger(cx, |store| store.delivered_lines(id))?.into_iter();
+        lines = Vec::from_iter(posted.map(|movement| WorksheetLine {
+            sheet: sheet.id.clone(),
+            id: movement.document,
+            item: movement.item,
+            lot: movement.lot,
+            count: ShelfCount {
+                milli: movement.milli.saturating_abs(),
+                ..ShelfCount::default()
+            },
+            cost: movement.cost,
+            by: sheet.by.clone(),
+            at,
+            is_removed: false,
+        }));
+    }
     Ok((sheet, lines))
 }
 
@@ -75,7 +94,12 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (WorksheetState::Open, None) => {
             html! { (scan::scanner(cx, "id", true)) (scan::matches(cx, &records)) }
         }
-        (WorksheetState::Posted, _) => cx.notice(Tint::Good, "stock-sheet-posted"),
+        (WorksheetState::Posted, _) => html! {
+            (cx.notice(Tint::Good, "stock-sheet-posted"))
+            @if sheet.moved.is_some() && cx.may(Permit::Edit) {
+                .row { (cx.button(&cx.link_to("/stock/correct", &sheet.id), Icon::Pencil, "stock-correct")) }
+            }
+        },
         (WorksheetState::Discarded, _) => cx.notice(Tint::Info, "stock-sheet-discarded"),
     };
 
@@ -107,6 +131,13 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         }
     };
     cx.page(title(cx, &records, &sheet), body)
+}
+
+fn has_costs(kind: &WorksheetKind) -> bool {
+    matches!(
+        kind,
+        WorksheetKind::Delivery | WorksheetKind::SupplierReturn
+    )
 }
 
 /// People may always check the costs that they typed themselves.
@@ -145,7 +176,7 @@ fn line_form(
     };
 
     let fields = html! {
-        (entry::fields(cx, found, label, sheet.kind == WorksheetKind::Delivery)?)
+        (entry::fields(cx, found, label, has_costs(&sheet.kind))?)
         @if sheet.kind.is_count() { small { (t!(cx, "stock-count-everywhere")) } }
         @if !earlier.is_empty() {
             (field(cx, "mode", t!(cx, "stock-already-listed", quantity = cx.quantity_of(&found.item, entered))).choice(modes).value(mode))
@@ -159,12 +190,14 @@ fn line_form(
 
 fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
     let link = |path| cx.link_to(path, &sheet.id);
+    let day = cx.day_at(sheet.moved.unwrap_or(sheet.at).unix_ms);
     let label = match &sheet.kind {
         WorksheetKind::Transfer(Fulfill { .. }) if is_empty => Some("stock-decline"),
         WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. }) => Some("stock-post-delivery"),
         _ if is_empty => None,
         WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => None,
         WorksheetKind::Delivery => Some("stock-post-delivery"),
+        WorksheetKind::SupplierReturn => Some("stock-post-return"),
         WorksheetKind::Transfer(Request { .. }) => Some("stock-send-request"),
         WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => Some("stock-ship"),
     };
@@ -172,7 +205,10 @@ fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
     html! {
         .row.wrap {
             @if let Some(label) = label {
-                (form::post(&link("/stock/post"), html! { button.btn.go { (t!(cx, label)) } }))
+                (form::post(&link("/stock/post"), html! {
+                    @if has_costs(&sheet.kind) { (field(cx, "day", "stock-moved-on").date(day)) }
+                    button.btn.go { (t!(cx, label)) }
+                }))
             } @else if sheet.kind.is_count() && cx.may(Permit::Manage) && !is_empty {
                 a.btn.go href=(link("/stock/review")) { (t!(cx, "stock-review")) }
             }
@@ -192,7 +228,7 @@ fn table<'a>(
     lines: &[WorksheetLine],
 ) -> DataTable<'a> {
     let is_open = sheet.state == WorksheetState::Open;
-    let is_delivery = sheet.kind == WorksheetKind::Delivery;
+    let is_delivery = has_costs(&sheet.kind);
 
     let mut table = DataTable::new(cx, "lines", title(cx, records, sheet))
         .paged()
@@ -262,7 +298,7 @@ pub(super) fn add(cx: &Cx) -> PageResult {
             &StockOperation::Receive { reference: None },
             &line,
         )?,
-        WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => {
+        WorksheetKind::SupplierReturn | WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => {
             let taken = StockTaskLine {
                 milli: -line.milli,
                 ..line.clone()
@@ -335,14 +371,23 @@ pub(super) fn discard(cx: &Cx) -> PageResult {
 }
 
 /// Asks before goods are added or taken that an earlier delivery or a later count may include already.
-fn review_posting(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> OfficeResult<()> {
+fn review_posting(
+    cx: &Cx,
+    records: &SiteRecords,
+    sheet: &Worksheet,
+    day: Option<model::BusinessDay>,
+) -> OfficeResult<()> {
     let moves_stock =
         !sheet.kind.is_count() && !matches!(sheet.kind, WorksheetKind::Transfer(Request { .. }));
     if !moves_stock || sheet.state != WorksheetState::Open || cx.is_confirmed() {
         return Ok(());
     }
 
-    let counted = read_ledger(cx, |store| store.counted_since_entry(&sheet.id))?;
+    // Goods that count from an earlier moment are part of any count since, and are not added on top of it.
+    let mut counted = read_ledger(cx, |store| store.counted_since_entry(&sheet.id))?;
+    if sheet.moved.is_some() || day.is_some_and(|day| day < cx.day_at(cx.site.now.unix_ms)) {
+        counted.clear();
+    }
     let counted = counted.first().map(|id| {
         i18n::admin::CountedSinceEntry {
             count: counted.len(),
@@ -377,11 +422,15 @@ pub(super) fn post(cx: &Cx) -> PageResult {
     if cx.has(form::DECLINED) {
         return cx.redirect(&url(cx, &sheet.id));
     }
-    review_posting(cx, &records, &sheet)?;
-
+    let day = cx.if_given("day", entry::read_past_day);
+    if cx.has_errors() {
+        return page(cx);
+    }
+    review_posting(cx, &records, &sheet, day)?;
     let done = cx.perform(StockTask::Post {
         sheet: sheet.id,
         zeroes_uncounted: cx.has("zero"),
+        day,
     })?;
     match sheet.kind {
         WorksheetKind::Transfer(_) => cx.done("/stock/transfers", "stock-transfer-saved"),

@@ -81,7 +81,7 @@ fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Mark
         (fields)
         .row.wrap {
             (form::buttons(cx, "stock-start", ""))
-            @if cx.may(crate::Permit::Catalog) { (cx.button(&cx.link_with("/items/import", "purpose", purpose), Icon::Upload, "import-from-file")) }
+            @if cx.may(crate::Permit::Catalog) && permission != Permission::AdjustStock { (cx.button(&cx.link_with("/items/import", "purpose", purpose), Icon::Upload, "import-from-file")) }
         }
     };
     let body = html! {
@@ -98,6 +98,23 @@ pub(super) fn delivery_page(cx: &Cx) -> PageResult {
         (field(cx, "name", "stock-delivery-name").hint("stock-optional"))
     };
     start_page(cx, "stock-receive-title", Permission::ReceiveStock, fields)
+}
+
+pub(super) fn return_page(cx: &Cx) -> PageResult {
+    let fields = html! {
+        p { (t!(cx, "stock-return-hint")) }
+        (field(cx, "name", "stock-delivery-name").hint("stock-optional"))
+    };
+    start_page(cx, "stock-return", Permission::AdjustStock, fields)
+}
+
+pub(super) fn supplier_return(cx: &Cx) -> PageResult {
+    start(
+        cx,
+        WorksheetKind::SupplierReturn,
+        read_name(cx),
+        return_page,
+    )
 }
 
 pub(super) fn count_page(cx: &Cx) -> PageResult {

@@ -207,6 +207,7 @@ fn uncounted_stock_is_found_once_whenever_its_item_is_merged() {
             at: time(zero.taken.unwrap().1),
             zero,
             round: 0,
+            moved: None,
         };
         let mut search = UncountedSearch::new(&sheet, &[]);
         let mut lines = Vec::new();

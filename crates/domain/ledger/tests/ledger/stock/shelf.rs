@@ -3,7 +3,7 @@
 //! Set `LANEMESH_STOCK_RUNS` to change the number of runs.
 
 use ledger::{Fact, Hlc, Seq, StockVariance};
-use model::{Event, StockEvent};
+use model::{BusinessDay, Event, StockDayTotals, StockEvent};
 
 use super::{MINUTE_MS, cost, counted, delivered, register_fact, sold, time};
 use crate::common::ingest_unchecked;
@@ -30,6 +30,8 @@ struct World {
     shelf_milli: i64,
     lot: Option<&'static str>,
     has_wrong_clocks: bool,
+    /// The daily values after the first order of application.
+    days: Option<Vec<(BusinessDay, StockDayTotals)>>,
 }
 
 impl World {
@@ -48,6 +50,7 @@ impl World {
             shelf_milli: 500_000,
             lot: (random.u64(..4) == 0).then_some("L1"),
             has_wrong_clocks: random.u64(..3) == 0,
+            days: None,
             random,
         }
     }
@@ -176,6 +179,15 @@ impl World {
             level.stock.minor,
             "the days add up to the value"
         );
+
+        let mut days = view.stock_days().unwrap();
+        days.retain(|(_, totals)| *totals != StockDayTotals::default());
+        assert_eq!(
+            *self.days.get_or_insert_with(|| days.clone()),
+            days,
+            "the order of application changes a value"
+        );
+
         if let Some(lot) = self.lot {
             assert_eq!(view.lot_milli(&milk, lot).unwrap(), level.milli);
         }

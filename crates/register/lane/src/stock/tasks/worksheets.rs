@@ -7,8 +7,8 @@ use ledger::{
     Fact, LaneId, Seq, UncountedSearch, Worksheet, WorksheetLine, WorksheetRow, WorksheetState,
 };
 use model::{
-    COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask, StockTaskLine,
-    StockTransferAction, WorksheetKind,
+    BusinessDay, COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask,
+    StockTaskLine, StockTransferAction, WorksheetKind,
 };
 
 use super::{BATCH_BYTES, BATCH_ROWS, StockDesk, TaskResult, entered};
@@ -88,6 +88,9 @@ impl StockDesk<'_> {
             }
             WorksheetKind::Delivery => {
                 self.movement(&StockOperation::Receive { reference: None }, &line)?
+            }
+            WorksheetKind::SupplierReturn => {
+                self.movement(&StockOperation::ReturnToSupplier { reference: None }, &line)?
             }
             WorksheetKind::Transfer(action) => {
                 self.transfer(action, std::slice::from_ref(&line))?
@@ -179,6 +182,7 @@ impl StockDesk<'_> {
             at: self.now,
             zero,
             round: 0,
+            moved: None,
         };
         facts.push(sheet_fact(sheet, state));
         self.write(facts).await?;
@@ -261,8 +265,13 @@ impl StockDesk<'_> {
         })))
     }
 
-    pub(super) async fn post(&self, id: &str, zeroes_uncounted: bool) -> TaskResult {
-        let Some(sheet) = self.sheet(id, WorksheetState::Open)? else {
+    pub(super) async fn post(
+        &self,
+        id: &str,
+        zeroes_uncounted: bool,
+        day: Option<BusinessDay>,
+    ) -> TaskResult {
+        let Some(mut sheet) = self.sheet(id, WorksheetState::Open)? else {
             return Ok(StockTaskReply::Gone);
         };
 
@@ -272,38 +281,57 @@ impl StockDesk<'_> {
         lines.retain(|line| !line.is_removed);
         lines.sort_by_key(|line| line.at.unix_ms);
 
-        let mut events = Vec::new();
-        match &sheet.kind {
+        let events = match &sheet.kind {
             WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
                 let totals = self
                     .store
                     .view_tentative(|store| store.count_totals(lines))?;
                 return self.post_count(sheet, totals, zeroes_uncounted).await;
             }
-            WorksheetKind::Delivery => {
-                let operation = StockOperation::Receive {
-                    reference: Some(sheet.name.clone()),
-                };
-                for line in lines {
-                    events.extend(self.movement(&operation, &task_line(line))?);
-                }
-                let document = format!("{id}/{}", sheet.round);
-                events = self.decide(|clerk| Ok(clerk.post_delivery(&document, events)))?;
+            WorksheetKind::Delivery | WorksheetKind::SupplierReturn => {
+                self.post_lines(&mut sheet, lines, day)?
             }
             WorksheetKind::Transfer(action) => {
                 let lines = WorksheetLine::totals(lines).into_iter().map(task_line);
-                events = self.transfer(action, &Vec::from_iter(lines))?;
+                self.transfer(action, &Vec::from_iter(lines))?
             }
-        }
+        };
 
-        let can_undo = sheet.kind == WorksheetKind::Delivery && !events.is_empty();
+        let can_undo = sheet.moved.is_some() && !events.is_empty();
         let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
         facts.push(sheet_fact(sheet, WorksheetState::Posted));
         let undo = self.write(facts).await?;
         Ok(StockTaskReply::Done(can_undo.then_some(undo)))
     }
 
-    /// If an entry posted a delivery, returns the fact that reopens its worksheet for corrections.
+    /// Decides the movements of a delivery or a return to a supplier, and notes on the worksheet when they count.
+    fn post_lines(
+        &self,
+        sheet: &mut Worksheet,
+        lines: Vec<WorksheetLine>,
+        day: Option<BusinessDay>,
+    ) -> Answer<Vec<Event>> {
+        let mut events = Vec::new();
+        if let Some(operation) = sheet.kind.supplier_operation(Some(sheet.name.clone())) {
+            for line in lines {
+                events.extend(self.movement(&operation, &task_line(line))?);
+            }
+        }
+
+        // A worksheet that is posted again keeps its place among the sales and counts since.
+        let hour = self.store.settings()?.day_starts_at_hour;
+        let day = day.unwrap_or(self.now.business_day_starting_at(hour));
+        let earlier = sheet
+            .moved
+            .filter(|moved| moved.business_day_starting_at(hour) == day);
+        self.decide(|clerk| {
+            let moved = earlier.unwrap_or_else(|| clerk.moment_on(day));
+            sheet.moved = Some(moved);
+            Ok(clerk.post_lines(&sheet.document(), moved, events))
+        })
+    }
+
+    /// If an entry posted a delivery or a return to a supplier, returns the fact that reopens its worksheet for corrections.
     pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Answer<Option<Fact>> {
         let page = self.store.journal().read(lane, seq, 1, BATCH_BYTES);
         let page = page.map_err(LaneProblem::internal)?;
@@ -314,7 +342,7 @@ impl StockDesk<'_> {
         let body = entry.body().map_err(LaneProblem::internal)?;
         if let Fact::Worksheet(row) = body.fact
             && let WorksheetRow::Sheet(sheet) = *row
-            && sheet.kind == WorksheetKind::Delivery
+            && sheet.moved.is_some()
         {
             let round = sheet.round.saturating_add(1);
             return Ok(Some(sheet_fact(
@@ -367,16 +395,14 @@ impl StockDesk<'_> {
                 let before_milli = self
                     .store
                     .view_tentative(|store| store.expected_milli(&line))?;
-                let level = self
-                    .store
-                    .view_tentative(|store| store.stock_level(&line.item))?;
+
                 let event = StockEvent::StockCounted {
                     code: line.item.exact_code(),
                     item: line.item,
                     lot: line.lot,
                     count: line.count,
                     before_milli,
-                    stock_before: level.map(|level| level.stock),
+
                     by: line.by,
                     at: self.now,
                 };

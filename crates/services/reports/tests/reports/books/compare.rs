@@ -17,7 +17,7 @@ use reports::{
 };
 use testkit::journals::{STORE, lane};
 
-use super::month::{Month, PRODUCTS, PROMOTED};
+use super::month::{KIT, Month, PRODUCTS, PROMOTED};
 use super::store::{REGISTERS, Store};
 use crate::shop::{SCOPE, between};
 
@@ -142,7 +142,7 @@ const RECEIPT_SALES: &[Column<SalesRow>] = &[
 /// Returns the key of a note in a report that is grouped by `group`.
 fn group_key(note: &Note, group: SalesGroup) -> Option<String> {
     let date = || note.at.day.parse::<Date>().unwrap();
-    // A correction of the cost belongs to no hour, register or cashier.
+
     let if_sold = |key: String| (!note.about.receipt.is_empty()).then_some(key);
 
     match group {
@@ -199,6 +199,7 @@ fn debits(note: &Note) -> Vec<(&'static str, i64)> {
             Inventory => vec![("inventory", amount)],
             Purchases => vec![("accrued-purchases", -amount)],
             Shrinkage => vec![("shrinkage", amount)],
+            Shipped => vec![("other-store", amount)],
             OpeningStock => vec![("opening-balances", -amount)],
             Drawers => vec![("cash", amount)],
             Safe => vec![("safe", amount)],
@@ -510,7 +511,12 @@ impl Differences {
             ],
         );
 
-        let items = PRODUCTS.map(|product| product.id.into());
+        let items = Vec::from_iter(
+            PRODUCTS
+                .iter()
+                .chain([&KIT])
+                .map(|product| product.id.into()),
+        );
         let sold = reports::daily_quantities(db, filter, &items).unwrap();
         let rows = sold.into_iter().flat_map(|(item, days)| {
             let days = (0..).zip(days).filter(|(_, milli)| *milli != 0);
@@ -567,7 +573,7 @@ impl Differences {
             &[(
                 "value",
                 |it| it.value.map_or(0, Money::minor),
-                |sums| sums[Purchases],
+                |sums| sums[Delivered],
             )],
         );
 

@@ -1,14 +1,16 @@
 //! Generates a month in a store whose staff make mistakes. Each step is entered at a register, and told to the
 //! bookkeeper in physical terms. No amount that a register computes reaches the bookkeeper.
 
+mod stock;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use catalog::{Item, Record, Settings, TaxCategory, TenderRule};
+use catalog::{Item, KitPart, Record, Settings, TaxCategory, TenderRule};
 use fastrand::Rng;
 use jiff::ToSpan;
 use jiff::civil::{Date, date};
-use ledger::Entry;
+
 use model::format_milli;
 use money::{Currency, Rate, Unit};
 use oracle::{At, Bookkeeper, DeliveryId, Line, Origin, Payment, Receipt, Sums, Tax, UnitCost};
@@ -41,6 +43,20 @@ const fn product(id: &'static str, department: &'static str, price: i64) -> Prod
         is_weighed: false,
     }
 }
+
+impl Product {
+    fn unit(self) -> Unit {
+        if self.is_weighed {
+            Unit::Kilogram
+        } else {
+            Unit::Each
+        }
+    }
+}
+
+/// A kit, and the components of one.
+pub const KIT: Product = product("gift-set", "gifts", 5999);
+const KIT_PARTS: [(&str, i64); 2] = [("lamp", 1000), ("mug", 2000)];
 
 pub const PRODUCTS: [Product; 4] = [
     product("lamp", "home", 5000),
@@ -103,14 +119,26 @@ impl Country {
 
         records.extend(PRODUCTS.map(|product| {
             let tax = self.tax(product.department == FOOD);
-            let units = [Unit::Each, Unit::Kilogram];
+
             Record::Item(Item {
                 department: product.department.into(),
                 tax: tax.name.as_str().into(),
-                sold_by: units[usize::from(product.is_weighed)],
+                sold_by: product.unit(),
                 ..item(product.id, product.price)
             })
         }));
+
+        let mut kit = Item {
+            department: KIT.department.into(),
+            ..item(KIT.id, KIT.price)
+        };
+        kit.selling.kit = KIT_PARTS
+            .map(|(item, milli)| KitPart {
+                item: item.into(),
+                milli,
+            })
+            .into();
+        records.push(Record::Item(kit));
 
         let mut gift_card = item("gift-card", 0);
         gift_card.selling.gift_card = true;
@@ -140,16 +168,6 @@ struct GiftCard {
     balance: i64,
 }
 
-/// A delivery that was entered wrongly, and what it should have been.
-struct Typo {
-    register: u32,
-    id: DeliveryId,
-    entry: Entry,
-    product: Product,
-    milli: i64,
-    cost: i64,
-}
-
 #[derive(Default)]
 struct Desk {
     /// The trading day that the drawer serves, until it is counted.
@@ -177,7 +195,8 @@ pub struct Month {
     shared_notes: usize,
     purchases: Vec<Purchase>,
     gift_cards: Vec<GiftCard>,
-    typos: Vec<Typo>,
+    typos: Vec<stock::Typo>,
+    arrivals: Vec<stock::Arrival>,
 }
 
 /// Converts ten-thousandths of a dollar per unit.
@@ -219,10 +238,13 @@ impl Month {
             purchases: Vec::new(),
             gift_cards: Vec::new(),
             typos: Vec::new(),
+            arrivals: Vec::new(),
         };
         for product in PRODUCTS {
             month.books.shelve(product.id, product.department);
         }
+
+        month.books.bundle(KIT.id, &KIT_PARTS);
 
         let mut was_open = false;
         for number in 0..=30 {
@@ -289,8 +311,6 @@ impl Month {
             self.store.wait_until(self.today.at(hour, 0, 0, 0));
             let register = self.rng.u32(1..=2);
             let product = PRODUCTS[self.rng.usize(0..PRODUCTS.len())];
-            // The bookkeeper has no rule for an item that starts to be tracked on one side of a partition.
-            let may_move = !self.store.is_partitioned() || self.books.on_hand(product.id).is_some();
 
             match self.rng.u32(0..100) {
                 _ if hour == 8 => REGISTERS.into_iter().for_each(|it| self.sell(it)),
@@ -298,11 +318,7 @@ impl Month {
                 14..22 => self.take_return(register),
                 22..24 => self.void(register),
                 24..27 => self.sell_gift_card(register),
-                27..43 if may_move => self.deliver(register, product),
-                43..51 => self.correct_typo(register),
-                51..56 if may_move => self.count_stock(register, product),
-                56..59 if may_move => self.write_off(register, product),
-                59..62 => self.import_price(register, product),
+                27..62 | 77..90 => self.work_on_stock(register, product),
                 62..72 => self.move_cash(register),
                 72..77 => self.toggle_partition(register),
                 _ => {}
@@ -352,13 +368,13 @@ impl Month {
     fn toggle_partition(&mut self, register: u32) {
         if !self.store.is_partitioned() {
             self.store.partition();
-            self.books.cut_off(Some(2));
+
             self.shared_notes = self.books.notes().len();
             return;
         }
 
         self.store.reunite(register);
-        self.books.reunite(register);
+
         self.share_closes();
     }
 
@@ -386,7 +402,10 @@ impl Month {
             self.store
                 .run(register, &format!("off {number} {} dented", usd(discount)));
         }
+        self.line(product, milli, discount)
+    }
 
+    fn line(&self, product: Product, milli: i64, discount: i64) -> Line {
         Line {
             item: product.id.to_owned(),
             department: product.department.to_owned(),
@@ -399,7 +418,7 @@ impl Month {
     }
 
     fn sell(&mut self, register: u32) {
-        let mut products = PRODUCTS;
+        let mut products = [&PRODUCTS[..], &[KIT]].concat();
         self.rng.shuffle(&mut products);
         let count = self.rng.usize(1..=2);
         let has_ebt = self.country == Country::UnitedStates && self.chance(25);
@@ -541,12 +560,42 @@ impl Month {
             is_restocked,
         };
         let line = self.books.refund(origin, milli);
+        if line.exempt == 0 && self.chance(30) {
+            return self.exchange(register, index, line);
+        }
+
         let receipt = Receipt {
             payments: self.refund(register, index, &line),
             lines: vec![line],
             ..Receipt::default()
         };
         self.finish(register, receipt);
+    }
+
+    /// Sells something dearer together with a return, which pays for part of it.
+    fn exchange(&mut self, register: u32, index: usize, returned: Line) {
+        let product = if returned.item == KIT.id {
+            PRODUCTS[0]
+        } else {
+            KIT
+        };
+        let milli = (returned.paid() / product.price + 1) * 1000;
+        self.store.run(
+            register,
+            &format!("scan {} x {}", product.id, format_milli(milli)),
+        );
+        self.store.run(register, "cash");
+        let sold = self.line(product, milli, 0).taxed();
+
+        let receipt = Receipt {
+            payments: vec![payment("cash", sold.paid() - returned.paid())],
+            lines: vec![returned, sold],
+            ..Receipt::default()
+        };
+        self.finish(register, receipt);
+
+        // The bookkeeper has no rule for which payments an exchange uses up, so nothing else of that receipt comes back.
+        self.purchases.remove(index);
     }
 
     /// Pays a returned line back to what paid for it.
@@ -616,104 +665,6 @@ impl Month {
             payment.tip = -payment.tip;
         }
         self.finish(register, receipt);
-    }
-
-    /// Enters a delivery. Deliveries are small and come at any time, so many are entered after their items were sold.
-    fn deliver(&mut self, register: u32, product: Product) {
-        let milli = self.any_milli(product, 1..12);
-        let cost = self.any_cost(product);
-
-        let (typed_milli, typed_cost) = match self.rng.u32(0..10) {
-            0 | 1 => (milli, Some(cost * 100)),
-            2 => (milli * 10, Some(cost)),
-            3 => (milli, None),
-            _ => (milli, Some(cost)),
-        };
-        let id = self.receive(register, product, typed_milli, typed_cost);
-
-        if typed_milli != milli || typed_cost > Some(cost) {
-            self.typos.push(Typo {
-                register,
-                id,
-                entry: self.store.entries(register).last().unwrap().clone(),
-                product,
-                milli,
-                cost,
-            });
-        }
-    }
-
-    fn receive(
-        &mut self,
-        register: u32,
-        product: Product,
-        milli: i64,
-        cost: Option<i64>,
-    ) -> DeliveryId {
-        let at_cost = cost.map_or(String::new(), |cost| format!("at {}", typed_cost(cost)));
-        let text = format!(
-            "stock receive {} x {} {at_cost}",
-            product.id,
-            format_milli(milli)
-        );
-        self.store.run(register, &text);
-        self.books
-            .deliver(&self.at(register), product.id, milli, cost.map(unit_cost))
-    }
-
-    fn correct_typo(&mut self, register: u32) {
-        let is_reached = |typo: &Typo| self.reaches(register, typo.register);
-        let Some(index) = self.typos.iter().rposition(is_reached) else {
-            return;
-        };
-        let typo = self.typos.remove(index);
-
-        self.store.undo(register, &typo.entry);
-        self.books.undo(&self.at(register), &typo.id);
-        self.receive(register, typo.product, typo.milli, Some(typo.cost));
-    }
-
-    fn count_stock(&mut self, register: u32, product: Product) {
-        let expected = self
-            .books
-            .on_hand(product.id)
-            .map_or(5000, |(milli, _)| milli);
-        let found = (expected + self.any_milli(product, -2..2)).max(0);
-
-        self.store.run(
-            register,
-            &format!("stock count {} x {}", product.id, format_milli(found)),
-        );
-        self.books
-            .count_stock(&self.at(register), product.id, found);
-
-        // A count settles the item's earlier deliveries, which can no longer be undone.
-        self.typos.retain(|typo| typo.product.id != product.id);
-    }
-
-    fn write_off(&mut self, register: u32, product: Product) {
-        let milli = self.any_milli(product, 1..3);
-
-        let text = format!(
-            "stock adjust {} x -{} broken",
-            product.id,
-            format_milli(milli)
-        );
-        self.store.run(register, &text);
-        self.books.write_off(&self.at(register), product.id, milli);
-    }
-
-    fn import_price(&mut self, register: u32, product: Product) {
-        let cost = self.any_cost(product);
-
-        let record = Record::Stock {
-            item: product.id.into(),
-            milli: None,
-            cost: Some(typed_cost(cost)),
-        };
-        self.store.import(register, record);
-        self.books
-            .new_price(&self.at(register), product.id, unit_cost(cost));
     }
 
     fn move_cash(&mut self, register: u32) {

@@ -4,7 +4,11 @@ use std::fmt::Write;
 
 use catalog::{Employee, Record, Reference, Role};
 use ledger::{Edit, Entry, Fact, Hlc, MemoryTables, Proposal, StoreView};
-use model::{Event, LocalTime, Refusal, Register};
+use model::{
+    BusinessDay, EnteredStockLine, Event, LocalTime, Refusal, Register, StockCorrection,
+    StockOperation, StockTaskLine, StockTransferAction, format_milli,
+};
+use money::UnitCost;
 use promotions::CompiledBook;
 use sale::Context;
 use testkit::journals::{Journal, TestStore, employee, register_fact};
@@ -157,17 +161,88 @@ impl Store {
         self.apply(register);
     }
 
-    /// Undoes the movement in an entry, as the back office does.
-    pub fn undo(&mut self, register: u32, entry: &Entry) {
+    /// Corrects the quantity and the cost of the movement in an entry, as the back office does.
+    pub fn correct(&mut self, register: u32, entry: &Entry, milli: i64, cost: Option<UnitCost>) {
         let Some(Event::Stock(event)) = entry.event() else {
             panic!("the entry moves no stock");
         };
+        let (_, original) = event
+            .movement((0, 0, entry.lane.tag(), entry.seq).into())
+            .unwrap();
+        let known = self
+            .view(register)
+            .stock_movement(&original.document)
+            .unwrap()
+            .unwrap();
 
-        let what = format!("undoes the entry from {}", event.at());
+        let what = format!(
+            "corrects the entry from {} to {milli} at {cost:?}",
+            event.at()
+        );
         self.decide(register, &what, |_, context| {
-            let clerk = sale::OfficeClerk::new(&manager(register), context);
-            Ok(clerk.undo_stock(vec![(entry.lane, entry.seq, event.clone())]))
+            let new = StockCorrection {
+                milli,
+                cost,
+                ..known.undone()
+            };
+            sale::OfficeClerk::new(&manager(register), context).correct_stock(&known, &new)
         });
+    }
+
+    /// Posts a delivery of one item as of a day, as the back office does.
+    pub fn post_delivery(
+        &mut self,
+        register: u32,
+        document: &str,
+        day: BusinessDay,
+        line: &StockTaskLine,
+    ) {
+        self.decide(
+            register,
+            &format!("posts {document} as of {day}: {line:?}"),
+            |_, context| {
+                let clerk = sale::OfficeClerk::new(&manager(register), context);
+                let entered = EnteredStockLine {
+                    code: line.item.0.clone(),
+                    quantity: format_milli(line.milli),
+                    lot: None,
+                };
+                let cost = line.cost.map(|cost| cost.to_string());
+                let events = clerk.move_stock(
+                    &StockOperation::Receive { reference: None },
+                    &entered,
+                    cost.as_deref(),
+                )?;
+                Ok(clerk.post_lines(document, clerk.moment_on(day), events))
+            },
+        );
+    }
+
+    /// Journals something that is not a register's event.
+    pub fn record(&mut self, register: u32, fact: Fact) {
+        self.now.unix_ms += 1000;
+        self.tell(register, &format!("records {fact:?}"));
+        self.write(register, fact);
+        self.apply(register);
+    }
+
+    /// Receives a shipment that head office has announced.
+    pub fn receive_transfer(&mut self, register: u32, number: &str, item: &str, milli: i64) {
+        self.decide(
+            register,
+            &format!("receives {milli} of {number}"),
+            |_, context| {
+                let line = EnteredStockLine {
+                    code: item.to_owned(),
+                    quantity: format_milli(milli),
+                    lot: None,
+                };
+                let action = StockTransferAction::Receive {
+                    number: number.to_owned(),
+                };
+                sale::OfficeClerk::new(&manager(register), context).transfer(&action, &[line], 1)
+            },
+        );
     }
 
     /// Journals the events that `decide` returns.

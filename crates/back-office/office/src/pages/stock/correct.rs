@@ -1,0 +1,168 @@
+//! Corrects the quantities, costs and day of a delivery, a return to a supplier or a write-off.
+
+use maud::{Markup, html};
+use model::{StockCorrection, StockMovement, StockOperation, StockTask, format_milli};
+use money::Unit;
+
+use super::{cost_text, entry, item_name, read_ledger, sheets};
+use crate::form::{self, field};
+use crate::{Cx, OfficeError, OfficeResult, PageResult, SiteRecords, t, table};
+
+/// Returns the movement that the parameter `document` names, or else those of the worksheet `id`.
+fn requested(cx: &Cx) -> OfficeResult<Vec<StockMovement>> {
+    let all = read_ledger(cx, |store| match cx.given("document") {
+        Some(document) => Ok(Vec::from_iter(store.stock_movement(&document)?)),
+        None => store.delivered_lines(cx.param("id")),
+    })?;
+    if all.is_empty() {
+        Err(OfficeError::NotFound)
+    } else {
+        Ok(all)
+    }
+}
+
+fn has_cost(movement: &StockMovement) -> bool {
+    matches!(
+        movement.operation,
+        StockOperation::Receive { .. } | StockOperation::ReturnToSupplier { .. }
+    )
+}
+
+/// Returns the name of one of a movement's fields. It does not change when lines are added or reordered.
+fn name(kind: &str, movement: &StockMovement) -> String {
+    format!(
+        "{kind}-{}",
+        &blake3::hash(movement.document.as_bytes()).to_hex()[..12]
+    )
+}
+
+/// Renders a field with its value as it was shown, so that saving leaves other people's corrections alone.
+fn tracked_field(cx: &Cx, name: &str, label: &'static str, value: String) -> Markup {
+    let was = format!("was-{name}");
+    html! {
+        (form::hidden(&was, cx.posted(&was).unwrap_or(&value)))
+        (field(cx, name, label).decimal().value(value))
+    }
+}
+
+fn is_edited(cx: &Cx, name: &str) -> bool {
+    cx.posted(name).is_some() && cx.param(name) != cx.param(&format!("was-{name}"))
+}
+
+fn line_fields(cx: &Cx, records: &SiteRecords, movement: &StockMovement) -> Markup {
+    let quantity = cx
+        .locale
+        .format_decimal(format_milli(movement.milli.saturating_abs()));
+    let cost = movement
+        .cost
+        .map(|cost| cost_text(cx, cost))
+        .unwrap_or_default();
+    html! {
+        fieldset {
+            legend { (item_name(records, &movement.item)) @if let Some(lot) = &movement.lot { " (" (lot) ")" } }
+            .pair {
+                (tracked_field(cx, &name("quantity", movement), "stock-quantity", quantity))
+                @if has_cost(movement) { (tracked_field(cx, &name("cost", movement), "stock-unit-cost", cost)) }
+            }
+        }
+    }
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let mut all = requested(cx)?;
+    let day = all[0].day;
+    all.sort_by_cached_key(|it| item_name(&records, &it.item).to_owned());
+
+    let mut shown = cx.current_page(&all);
+    let has_more = shown.len() == cx.paging().1;
+    shown.truncate(cx.paging().1 - 1);
+
+    let fields = html! {
+        p { (t!(cx, "stock-correct-hint")) }
+        @for movement in shown { (line_fields(cx, &records, movement)) }
+        (form::hidden("was-day", cx.posted("was-day").unwrap_or(&day.to_string())))
+        (field(cx, "day", "stock-day").date(day))
+        (form::buttons(cx, "stock-correct-save", &back(cx)))
+        @if !cx.is_post { (table::pager(cx, has_more)) }
+    };
+    cx.form_page("stock-correct", fields)
+}
+
+fn back(cx: &Cx) -> String {
+    match cx.given("id") {
+        Some(id) => sheets::url(cx, &id),
+        None => cx.back("/stock/movements"),
+    }
+}
+
+/// Reads one movement's fields, and adds any questions about them. Returns `None` if nothing was changed.
+fn read(
+    cx: &Cx,
+    records: &SiteRecords,
+    known: &StockMovement,
+    questions: &mut Vec<admin::Question>,
+) -> Option<StockCorrection> {
+    let item = records.items.get(&known.item);
+    let mut new = StockCorrection {
+        document: known.document.clone(),
+        milli: known.milli.saturating_abs(),
+        cost: known.cost,
+        day: known.day,
+    };
+    let unchanged = new.clone();
+
+    let [quantity, cost] = ["quantity", "cost"].map(|kind| name(kind, known));
+    if is_edited(cx, &quantity) {
+        new.milli = cx
+            .read_quantity(&quantity, item.map_or(Unit::Each, |it| it.sold_by))?
+            .milli();
+    }
+    if is_edited(cx, &cost) {
+        new.cost = cx.if_given(&cost, entry::read_cost);
+    }
+
+    // The old cost is the one in doubt, so the new one is compared only with the price.
+    if let Some(item) = item.filter(|_| new != unchanged) {
+        let more_milli = (new.milli - unchanged.milli).max(0);
+        let cost = new.cost.filter(|_| new.cost != known.cost);
+        questions.extend(admin::review_stock(
+            item,
+            &known.operation,
+            more_milli,
+            cost,
+            Default::default(),
+        ));
+    }
+
+    if is_edited(cx, "day") {
+        new.day = entry::read_past_day(cx, "day")?;
+    }
+    (new != unchanged).then_some(new)
+}
+
+pub(super) fn save(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let mut questions = Vec::new();
+    let all = requested(cx)?;
+    let lines = Vec::from_iter(
+        all.iter()
+            .filter_map(|known| read(cx, &records, known, &mut questions)),
+    );
+    if cx.has_errors() || cx.has(form::DECLINED) {
+        return page(cx);
+    }
+    if !questions.is_empty() && !cx.is_confirmed() {
+        return Err(OfficeError::Question(questions));
+    }
+
+    let count = lines.len();
+    if count > 0
+        && cx
+            .attempt("", cx.perform(StockTask::Correct(lines)))?
+            .is_none()
+    {
+        return page(cx);
+    }
+    cx.done(&back(cx), t!(cx, "stock-corrected", count = count))
+}

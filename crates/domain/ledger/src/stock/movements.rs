@@ -1,0 +1,84 @@
+//! Keeps the version of each delivery, adjustment and return to a supplier that counts.
+
+use model::{MovementRank, StockMovement};
+
+use super::position::{Cause, Movement, Place};
+use super::value::{Books, CostChange};
+use crate::log::apply::Rules;
+use crate::state::store::decode;
+use crate::{Result, Rows, StoreView, Table};
+
+type RankedMovement = (MovementRank, StockMovement);
+
+impl StoreView<'_> {
+    /// Returns a movement as it was last corrected.
+    pub fn stock_movement(&self, document: &str) -> Result<Option<StockMovement>> {
+        let found = self.row::<RankedMovement>(Table::StockMovement, document)?;
+        Ok(found.map(|(_, movement)| movement))
+    }
+
+    /// Returns the lines of a posted delivery or return to a supplier, as they were last corrected.
+    pub fn delivered_lines(&self, sheet: &str) -> Result<Vec<StockMovement>> {
+        let Some(sheet) = self.worksheet(sheet)? else {
+            return Ok(Vec::new());
+        };
+        let prefix = format!("{}/", sheet.document());
+        let rows = Rows::with_prefix(self.tables, Table::StockMovement, prefix.as_bytes());
+        rows.map(|row| Ok(decode::<RankedMovement>(&row?.1)?.1))
+            .collect()
+    }
+}
+
+impl Rules<'_> {
+    /// Applies a version of a movement, and takes back whichever version no longer counts. `journaled_milli` is the
+    /// sum of its event's [`model::Event::stock_moves`].
+    pub(super) fn record_movement(
+        &mut self,
+        new: RankedMovement,
+        journaled_milli: i64,
+        books: &mut Books,
+    ) -> Result<()> {
+        let version = &new.1;
+        self.clear_last_unit(&version.item)?;
+        self.move_stock(
+            &Movement {
+                journaled_milli,
+                ..quantity_of(version)
+            },
+            books,
+        )?;
+
+        let key = version.document.clone();
+        let mut counting = new;
+        if let Some(mut replaced) = self.row::<RankedMovement>(Table::StockMovement, &key)? {
+            if replaced.0 > counting.0 || failpoints::is("correction-ignored") {
+                std::mem::swap(&mut replaced, &mut counting);
+            }
+
+            let (_, replaced) = replaced;
+            self.move_stock(&quantity_of(&replaced).reversed(), books)?;
+            let mut entry = replaced.cost_entry();
+            entry.cancel();
+            books.change(&replaced.item, (replaced.stamp, 0), CostChange::Put(entry));
+        }
+
+        let (_, version) = &counting;
+        books.change(
+            &version.item,
+            (version.stamp, 0),
+            CostChange::Put(version.cost_entry()),
+        );
+        self.put_row(Table::StockMovement, key, &counting)
+    }
+}
+
+fn quantity_of(version: &StockMovement) -> Movement<'_> {
+    let place = Place::new(&version.item, version.lot.as_deref());
+    Movement::new(
+        place,
+        version.stamp,
+        version.milli,
+        Cause::Entered,
+        version.day,
+    )
+}

@@ -1,0 +1,281 @@
+//! The work in a month's stockroom.
+
+use ledger::{Entry, Fact, StockNews, StoreId};
+use model::{ChainStore, StockTaskLine, StockTransfer, StockTransferLine, StockTransferStep};
+use money::Quantity;
+use testkit::journals::STORE;
+
+use super::*;
+
+const OTHER_STORE: StoreId = StoreId([0x4e; 16]);
+
+/// A delivery or a return to the supplier that was entered wrongly, and what it should have been.
+pub(super) struct Typo {
+    register: u32,
+    id: DeliveryId,
+    entry: Entry,
+    milli: i64,
+    cost: i64,
+}
+
+/// A shipment from the other store, whose cost that store may correct.
+pub(super) struct Arrival {
+    id: DeliveryId,
+    product: Product,
+    transfer: StockTransfer,
+}
+
+fn news(transfers: Vec<StockTransfer>) -> Fact {
+    let stores = [(OTHER_STORE, Some("north".to_owned()))].into();
+    Fact::StockNews(StockNews { stores, transfers })
+}
+
+impl Month {
+    /// Does one job in the stockroom.
+    pub(super) fn work_on_stock(&mut self, register: u32, product: Product) {
+        match self.rng.u32(0..40) {
+            0..12 => self.deliver(register, product),
+            12..14 => self.deliver_late(register, product),
+            14..22 => self.correct_typo(register),
+            22..28 => self.count_stock(register, product),
+            28..30 => self.write_off(register, product),
+            30..32 => self.import_price(register, product),
+            32..35 => self.send_back(register, product),
+            35..37 => self.ship(register, product),
+            37..39 => self.take_in(register, product),
+            _ => self.correct_arrival(register),
+        }
+    }
+
+    /// Remembers that the register's latest entry has to be corrected.
+    fn note_typo(&mut self, register: u32, id: DeliveryId, milli: i64, cost: i64) {
+        let entry = self.store.entries(register).last().unwrap().clone();
+        self.typos.push(Typo {
+            register,
+            id,
+            entry,
+            milli,
+            cost,
+        });
+    }
+
+    /// Enters a delivery. Deliveries are small and come at any time, so many are entered after their items were sold.
+    fn deliver(&mut self, register: u32, product: Product) {
+        let milli = self.any_milli(product, 1..12);
+        let cost = self.any_cost(product);
+        let (typed_milli, typed) = match self.rng.u32(0..10) {
+            0 | 1 => (milli, Some(cost * 100)),
+            2 => (milli * 10, Some(cost)),
+            // The invoice has not arrived yet.
+            3 | 4 => (milli, None),
+            _ => (milli, Some(cost)),
+        };
+
+        let at_cost = typed.map_or(String::new(), |cost| format!("at {}", typed_cost(cost)));
+        let text = format!(
+            "stock receive {} x {} {at_cost}",
+            product.id,
+            format_milli(typed_milli)
+        );
+        self.store.run(register, &text);
+        let id = self.books.deliver(
+            &self.at(register),
+            product.id,
+            typed_milli,
+            typed.map(unit_cost),
+        );
+
+        if (typed_milli, typed) != (milli, Some(cost)) {
+            // Sometimes the whole entry was a mistake.
+            let milli = if self.chance(25) { 0 } else { milli };
+            self.note_typo(register, id, milli, cost);
+        }
+    }
+
+    /// Enters a delivery that arrived on an earlier day. During a partition, both registers may do so.
+    fn deliver_late(&mut self, register: u32, product: Product) {
+        let day = self.trading_days[self.rng.usize(0..self.trading_days.len())];
+        if day == self.today {
+            return;
+        }
+
+        let milli = self.any_milli(product, 1..12);
+        let cost = self.any_cost(product);
+        let line = StockTaskLine {
+            item: product.id.into(),
+            lot: None,
+            milli,
+            cost: Some(typed_cost(cost)),
+        };
+        let document = format!("sheet-{}/0", self.books.notes().len());
+        self.store
+            .post_delivery(register, &document, day.to_string().parse().unwrap(), &line);
+        if self.store.is_partitioned() && self.chance(50) {
+            self.store.post_delivery(
+                3 - register,
+                &document,
+                day.to_string().parse().unwrap(),
+                &line,
+            );
+        }
+
+        let at = At {
+            day: day.to_string(),
+            hour: 0,
+            ..self.at(register)
+        };
+        self.books
+            .deliver_late(&at, product.id, milli, unit_cost(cost));
+    }
+
+    fn correct_typo(&mut self, register: u32) {
+        let mut reached = Vec::from_iter(0..self.typos.len());
+        reached.retain(|index| self.reaches(register, self.typos[*index].register));
+        let Some(index) = self.rng.choice(reached) else {
+            return;
+        };
+
+        // The correction itself can be mistyped.
+        let is_mistyped = self.chance(15);
+        let typo = &self.typos[index];
+        let cost = if is_mistyped {
+            typo.cost * 10
+        } else {
+            typo.cost
+        };
+        self.store
+            .correct(register, &typo.entry, typo.milli, Some(typed_cost(cost)));
+        self.books
+            .correct(&typo.id, typo.milli, Some(unit_cost(cost)));
+        if !is_mistyped {
+            self.typos.remove(index);
+        }
+    }
+
+    fn send_back(&mut self, register: u32, product: Product) {
+        let milli = self.any_milli(product, 1..4);
+        let cost = self.any_cost(product);
+        let typed = self.chance(50).then_some(cost);
+
+        let at_cost = typed.map_or(String::new(), |cost| format!("at {}", typed_cost(cost)));
+        let text = format!(
+            "stock return {} x {} {at_cost}",
+            product.id,
+            format_milli(milli)
+        );
+        self.store.run(register, &text);
+        let id = self
+            .books
+            .send_back(&self.at(register), product.id, milli, typed.map(unit_cost));
+        if typed.is_none() && self.chance(50) {
+            self.note_typo(register, id, milli, cost);
+        }
+    }
+
+    fn ship(&mut self, register: u32, product: Product) {
+        let milli = self.any_milli(product, 1..5);
+        self.store.record(register, news(Vec::new()));
+        self.store.run(
+            register,
+            &format!("stock ship {} x {} north", product.id, format_milli(milli)),
+        );
+        self.books.ship(&self.at(register), product.id, milli);
+    }
+
+    fn take_in(&mut self, register: u32, product: Product) {
+        let milli = self.any_milli(product, 2..8);
+        let missing_milli = if self.chance(30) { 1000 } else { 0 };
+        let cost = self.any_cost(product);
+        let line = StockTransferLine {
+            item: product.id.into(),
+            lot: None,
+            quantity: Quantity::from_milli(milli, product.unit()),
+            cost: Some(typed_cost(cost)),
+            age_min: None,
+            barcodes: Vec::new(),
+            description: None,
+        };
+
+        let number = format!("T-{}", self.books.notes().len());
+        let [from, to] = [OTHER_STORE, STORE].map(|store| ChainStore {
+            store,
+            name: store.short(),
+        });
+        let transfer = StockTransfer {
+            shipped: Some(StockTransferStep {
+                at_ms: 1,
+                lines: vec![line],
+            }),
+            ..StockTransfer::new(number.clone(), from, to)
+        };
+        self.store.record(register, news(vec![transfer.clone()]));
+        self.store
+            .receive_transfer(register, &number, product.id, milli - missing_milli);
+
+        let id = self.books.take_in(
+            &self.at(register),
+            product.id,
+            milli,
+            missing_milli,
+            unit_cost(cost),
+        );
+        self.arrivals.push(Arrival {
+            id,
+            product,
+            transfer,
+        });
+    }
+
+    /// Passes on the sender's correction. It may reach a register that has not heard of the shipment.
+    fn correct_arrival(&mut self, register: u32) {
+        let Some(index) = self.rng.choice(0..self.arrivals.len()) else {
+            return;
+        };
+
+        let cost = self.any_cost(self.arrivals[index].product);
+        let Arrival { id, transfer, .. } = &mut self.arrivals[index];
+        transfer.shipped.as_mut().unwrap().lines[0].cost = Some(typed_cost(cost));
+        self.store.record(register, news(vec![transfer.clone()]));
+        self.books.correct_arrival(id, unit_cost(cost));
+    }
+
+    fn count_stock(&mut self, register: u32, product: Product) {
+        let expected = self
+            .books
+            .on_hand(product.id)
+            .map_or(5000, |(milli, _)| milli);
+        let found = (expected + self.any_milli(product, -2..2)).max(0);
+
+        self.store.run(
+            register,
+            &format!("stock count {} x {}", product.id, format_milli(found)),
+        );
+        self.books
+            .count_stock(&self.at(register), product.id, found);
+    }
+
+    fn write_off(&mut self, register: u32, product: Product) {
+        let milli = self.any_milli(product, 1..3);
+
+        let text = format!(
+            "stock adjust {} x -{} broken",
+            product.id,
+            format_milli(milli)
+        );
+        self.store.run(register, &text);
+        self.books.write_off(&self.at(register), product.id, milli);
+    }
+
+    fn import_price(&mut self, register: u32, product: Product) {
+        let cost = self.any_cost(product);
+
+        let record = Record::Stock {
+            item: product.id.into(),
+            milli: None,
+            cost: Some(typed_cost(cost)),
+        };
+        self.store.import(register, record);
+        self.books
+            .new_price(&self.at(register), product.id, unit_cost(cost));
+    }
+}
