@@ -63,6 +63,7 @@ fn receive_and_write_off(browser: &Browser) {
     browser.click("Undo").expect("The change was undone.");
     assert_eq!(browser.post(&undo, &[]).0, 200);
     assert_stock(browser, "K1", "12", "120.00");
+    browser.open("/stock");
     browser.click("Delivery · Cloverlea 7");
     browser.click("Zinc Kettle");
     browser.fill("Quantity", "12");

@@ -342,6 +342,7 @@ impl DeviceManager {
         let address = server.from.clone();
         let text = mail::TEST_BODY.localize(language);
         let email = Email {
+            attachments: Vec::new(),
             id: hex::encode(lane.providers().random.next_id()),
             sender_name: settings.store_name.clone(),
             to: address.clone(),

@@ -55,7 +55,7 @@ fn classify(error: SmtpError) -> MailError {
     let error = match error {
         SmtpError::Session(error) => error,
         SmtpError::Thread => return MailError::Unreachable,
-        SmtpError::Address(_) | SmtpError::Message(_) => {
+        SmtpError::Address(_) | SmtpError::Message(_) | SmtpError::MediaType(_) => {
             return MailError::Rejected(error.to_string());
         }
     };
@@ -94,7 +94,12 @@ impl Mailer for SmtpMailer {
             to: vec![email.to],
             subject: email.subject,
             text: email.text,
-            html: Some(email.html),
+            html: Some(email.html).filter(|html| !html.is_empty()),
+            attachments: email
+                .attachments
+                .into_iter()
+                .map(|it| (it.name, it.media_type, it.bytes))
+                .collect(),
         };
         smtp::send(&server, password, mail).await.map_err(classify)
     }
@@ -126,6 +131,7 @@ mod tests {
             unencrypted,
         ] {
             let email = Email {
+                attachments: Vec::new(),
                 id: "1".to_owned(),
                 sender_name: "Shop".to_owned(),
                 to: "ada@example.com".to_owned(),

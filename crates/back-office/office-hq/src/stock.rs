@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use api::StockList;
 use catalog::ItemId;
-use model::{BusinessDay, StockDayTotals, StockInStore};
+use model::{BusinessDay, OrderStage, PurchaseOrder, StockDayTotals, StockInStore, StockTaskLine};
 use office::host::StockHost;
 use office::pages::stock::{ItemStock, SiteStock};
 use office::{Cx, OfficeResult};
@@ -16,6 +16,8 @@ use reports::ReportScope;
 use crate::{ChainOffice, now_ms, stores_in_scope, wait};
 
 const STORES_MAX: usize = 10_000;
+/// The number of a store's latest orders that the pages know.
+const ORDERS_MAX: usize = 200;
 const SCOPES_KEPT: usize = 16;
 /// A sum is kept this many times as long as it took, which limits the load that a large chain causes.
 const LIFETIME_FACTOR: u32 = 30;
@@ -43,7 +45,10 @@ impl ChainOffice {
             stock.items.insert(sum.item, level);
         }
         stock.add_incoming(&wait(self.hq.open_stock_transfers(scope.clone(), false))?);
-        if let ReportScope::Store(_) = scope {
+        if let ReportScope::Store(store) = scope {
+            for (item, demand) in wait(self.hq.recent_demand(*store))? {
+                stock.items.entry(item).or_default().demand = demand;
+            }
             cx.report(|db| stock.find_increases(db, scope, cx.site.today))?;
         } else {
             let added = self.hq.added_records(
@@ -63,6 +68,13 @@ impl ChainOffice {
                 .collect();
         }
         Ok(stock)
+    }
+}
+
+fn only_store(cx: &Cx) -> OfficeResult<model::StoreId> {
+    match cx.site.scope {
+        ReportScope::Store(store) => Ok(store),
+        ReportScope::Region(_) | ReportScope::Chain => Err(cx.invalid("orders-choose-store")),
     }
 }
 
@@ -110,6 +122,64 @@ impl StockHost for ChainOffice {
             self.hq
                 .summed_stock_days(cx.site.scope.clone(), cx.currency(), first, last),
         )
+    }
+
+    fn purchase_orders(
+        &self,
+        cx: &Cx,
+        offset: usize,
+        limit: usize,
+    ) -> OfficeResult<Vec<PurchaseOrder>> {
+        let latest = wait(
+            self.hq
+                .latest_purchase_orders(only_store(cx)?, ORDERS_MAX.min(offset + limit)),
+        )?;
+        Ok(latest.into_iter().skip(offset).collect())
+    }
+
+    fn purchase_order(&self, cx: &Cx, id: &str) -> OfficeResult<Option<PurchaseOrder>> {
+        Ok(self
+            .purchase_orders(cx, 0, ORDERS_MAX)?
+            .into_iter()
+            .find(|it| it.id == id))
+    }
+
+    fn on_order(&self, cx: &Cx) -> OfficeResult<BTreeMap<ItemId, i64>> {
+        let placed = self
+            .purchase_orders(cx, 0, ORDERS_MAX)?
+            .into_iter()
+            .filter(|it| it.stage == OrderStage::Placed);
+        let mut all = BTreeMap::<ItemId, i64>::new();
+        for line in placed.flat_map(|it| it.lines) {
+            let milli = all.entry(line.item.clone()).or_default();
+            *milli = milli.saturating_add(line.outstanding_milli());
+        }
+        Ok(all)
+    }
+
+    fn start_order(
+        &self,
+        cx: &Cx,
+        supplier: &str,
+        lines: Vec<StockTaskLine>,
+    ) -> OfficeResult<String> {
+        let lines = lines.into_iter().map(|line| hq::RequestedOrderLine {
+            item: line.item.0,
+            quantity: model::format_milli(line.milli),
+            cost: None,
+        });
+        let request = hq::PurchaseOrderRequest {
+            // A form that is sent again has the same number.
+            number: format!("PO-{:.8}", cx.form_id().to_uppercase()),
+            supplier: supplier.to_owned(),
+            lines: lines.collect(),
+        };
+        let actor = crate::actor(cx);
+        Ok(wait(
+            self.hq
+                .place_purchase_order(only_store(cx)?, request, &actor, now_ms()),
+        )?
+        .id)
     }
 
     fn read_ledger(&self, _: &Cx, _: &mut dyn FnMut(&ledger::StoreView<'_>)) -> OfficeResult<()> {

@@ -7,7 +7,10 @@ use std::time::{Duration, Instant};
 use api::StockList;
 use catalog::ItemId;
 use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StoreView};
-use model::{BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent};
+use model::{
+    BusinessDay, Event, LimitedResource, LocalTime, PurchaseOrder, StockDayTotals, StockEvent,
+    StockTask, StockTaskLine,
+};
 use office::host::StockHost;
 use office::pages::stock::SiteStock;
 use office::{Cx, OfficeResult};
@@ -53,6 +56,7 @@ impl Cached {
         stock.is_new = level
             .stocked_ms
             .is_some_and(|ms| now.unix_ms.saturating_sub(ms) < NEW_STOCK_MS);
+        stock.demand = level.demand(now.business_day());
         stock.cost = level.stock.cost;
         stock.minor = level.stock.minor;
     }
@@ -248,6 +252,43 @@ impl StockHost for LaneOffice {
             incoming,
             items: Vec::new(),
         })
+    }
+
+    fn purchase_orders(
+        &self,
+        _: &Cx,
+        offset: usize,
+        limit: usize,
+    ) -> OfficeResult<Vec<PurchaseOrder>> {
+        let mut sheets = self.read(|store| store.worksheets())?;
+        sheets.sort_by_key(|it| std::cmp::Reverse(it.at.unix_ms));
+
+        let orders = sheets
+            .iter()
+            .filter(|it| it.order_stage().is_some())
+            .skip(offset)
+            .take(limit);
+        let orders = orders.map(|sheet| self.read(|store| store.order_quantities(sheet, &sheets)));
+        orders.filter_map(Result::transpose).collect()
+    }
+
+    fn purchase_order(&self, _: &Cx, id: &str) -> OfficeResult<Option<PurchaseOrder>> {
+        self.read(|store| store.purchase_order(id))
+    }
+
+    fn on_order(&self, _: &Cx) -> OfficeResult<BTreeMap<ItemId, i64>> {
+        self.read(|store| store.on_order_milli())
+    }
+
+    fn start_order(
+        &self,
+        cx: &Cx,
+        supplier: &str,
+        lines: Vec<StockTaskLine>,
+    ) -> OfficeResult<String> {
+        let supplier = supplier.to_owned();
+        let started = cx.perform(StockTask::Order { supplier, lines })?.sheet;
+        started.ok_or_else(|| office::OfficeError::unavailable("no order was started"))
     }
 
     fn read_ledger(&self, _: &Cx, read: &mut dyn FnMut(&StoreView<'_>)) -> OfficeResult<()> {

@@ -16,7 +16,10 @@ use catalog::{
     RecordKey, Settings, TaxCategory, TaxId,
 };
 use ledger::{CustomerRecord, Entry, Seq, StoreBooks, StoreLiabilities, StoreView};
-use model::{BearerCode, BusinessDay, LaneId, LocalTime, StockDayTotals, StockInStore, StoreId};
+use model::{
+    BearerCode, BusinessDay, LaneId, LocalTime, PurchaseOrder, StockDayTotals, StockInStore,
+    StockTaskLine, StoreId,
+};
 use reports::{ReportDb, ReportScope, RowRange};
 
 use crate::pages::attention::AttentionItem;
@@ -142,6 +145,13 @@ requests! {
         fn stock_days(first: BusinessDay, last: BusinessDay) -> Vec<(BusinessDay, StockDayTotals)>, Access::BOOKS;
         /// Returns the open transfers and, in a store, the stores that it can exchange stock with.
         fn stock_transfers() -> StockList, Access::STOCK;
+        /// Returns some of the store's purchase orders, newest first. Their lines may lack the items' details.
+        fn purchase_orders(offset: usize, limit: usize) -> Vec<PurchaseOrder>, Access::STOCK;
+        fn purchase_order(id: &str) -> Option<PurchaseOrder>, Access::STOCK;
+        /// Returns the outstanding quantity of each item on the store's placed orders, in thousandths.
+        fn on_order() -> BTreeMap<ItemId, i64>, Access::STOCK;
+        /// Starts a draft in a store, or places an order at head office. Returns its id.
+        fn start_order(supplier: &str, lines: Vec<StockTaskLine>) -> String, Access::ORDERING;
         /// Runs `read` once on a snapshot of the store's ledger. Head office has none.
         fn read_ledger(read: &mut dyn FnMut(&StoreView<'_>)) -> (), Access::STOCK;
     }

@@ -182,6 +182,8 @@ impl Access {
     pub const JOURNALS: Access = Access(Permit::Customers, Reach::Region);
     /// Customers' details and balances, and gift card balances. They belong to no region.
     pub const CUSTOMERS: Access = Access(Permit::Customers, Reach::Chain);
+    /// Placing and changing purchase orders.
+    pub const ORDERING: Access = Access(Permit::Edit, Reach::Region);
     /// Dividing a warehouse's stock among stores.
     pub const ALLOCATION: Access = Access(Permit::Stock, Reach::Chain);
     /// Moving a store to another region.

@@ -96,6 +96,10 @@ pub struct ItemFields {
     pub archived: Option<bool>,
     /// The stock level at which the item is running low.
     pub min_stock: Option<String>,
+    pub supplier: Option<String>,
+    pub supplier_code: Option<String>,
+    /// The number of units in a case.
+    pub case_size: Option<String>,
     pub brand: Option<String>,
     pub cost: Option<String>,
     pub deposit: Option<String>,

@@ -239,6 +239,16 @@ fn set_fields(item: &mut Item, fields: &ItemFields) -> Result<(), AdminRefusal> 
             ));
         }
     }
+    if let Some(text) = &fields.supplier {
+        options.supplier = single_line("supplier", text)?;
+    }
+    if let Some(text) = &fields.supplier_code {
+        options.supplier_code = single_line("supplier_code", text)?;
+    }
+    if let Some(text) = &fields.case_size {
+        let refusal = |_| AdminRefusal::invalid("case_size", i18n::row::WRITE_CASE_SIZE.note());
+        options.case_size = catalog::Supplier::parse_case_size(text).map_err(refusal)?;
+    }
     if let Some(text) = &fields.floor {
         options.floor = optional_amount("floor", text, currency)?;
     }

@@ -20,7 +20,7 @@ use crate::{
 pub type RecordField = Cow<'static, str>;
 
 /// The settings that are tables. Each entry is a field of its own, such as `permissions.no-sale`.
-const SETTING_TABLES: [&str; 12] = [
+const SETTING_TABLES: [&str; 13] = [
     "accounting",
     "categories",
     "mail",
@@ -29,6 +29,7 @@ const SETTING_TABLES: [&str; 12] = [
     "permissions",
     "points",
     "role_limits",
+    "suppliers",
     "tenders",
     "tiers",
     "tiles",
@@ -131,6 +132,9 @@ values! {
         IsDeposit(bool) "is_deposit" = selling.is_deposit;
         ByLot(bool) "by_lot" = selling.by_lot;
         MinStock(Option<i64>) "min_stock" = selling.min_stock_milli;
+        Supplier(Option<String>) "supplier" = selling.supplier;
+        SupplierCode(Option<String>) "supplier_code" = selling.supplier_code;
+        CaseSize(Option<u32>) "case_size" = selling.case_size;
         Variant(Option<Box<Variant>>) "variant" = selling.variant;
         Subcategory(Option<String>) "subcategory" = selling.subcategory;
         NetQuantity(Option<crate::NetQuantity>) "net_quantity" = selling.net_quantity;

@@ -116,6 +116,8 @@ pub enum ImportKind {
     Items,
     /// The prices and costs of items that exist.
     Prices,
+    /// A supplier's codes, case sizes and costs for items that exist.
+    SupplierPrices,
     /// The quantities on hand of items that exist.
     Count,
     /// The quantities and costs of items that have arrived. They produce only [`ImportPlan::stock`].
@@ -131,7 +133,7 @@ pub enum ImportKind {
 
 impl ImportKind {
     /// All kinds, in the order in which they are matched against a header.
-    pub const ALL: [ImportKind; 10] = [
+    pub const ALL: [ImportKind; 11] = [
         ImportKind::Employees,
         ImportKind::GiftCards,
         ImportKind::Customers,
@@ -142,13 +144,18 @@ impl ImportKind {
         ImportKind::Prices,
         ImportKind::Count,
         ImportKind::Delivery,
+        ImportKind::SupplierPrices,
     ];
 
     /// Returns whether each row is about an item.
     pub fn is_about_items(self) -> bool {
         matches!(
             self,
-            ImportKind::Items | ImportKind::Prices | ImportKind::Count | ImportKind::Delivery
+            ImportKind::Items
+                | ImportKind::Prices
+                | ImportKind::SupplierPrices
+                | ImportKind::Count
+                | ImportKind::Delivery
         )
     }
 
@@ -156,7 +163,9 @@ impl ImportKind {
     /// example, but only in passing.
     pub fn section(self) -> Option<RecordSection> {
         match self {
-            ImportKind::Items | ImportKind::Prices => Some(RecordSection::Items),
+            ImportKind::Items | ImportKind::Prices | ImportKind::SupplierPrices => {
+                Some(RecordSection::Items)
+            }
             ImportKind::Count | ImportKind::Delivery => Some(RecordSection::Stock),
             ImportKind::Departments => Some(RecordSection::Departments),
             ImportKind::Taxes => Some(RecordSection::Taxes),
@@ -422,6 +431,13 @@ impl<R: Read> Import<R> {
     /// Sets the store's date. Gift cards that expired before it are skipped.
     pub fn with_date(mut self, today: jiff::civil::Date) -> Self {
         self.merger.today = Some(today);
+        self
+    }
+
+    /// Names the supplier who has sent the file, whose codes then identify items. Call this after
+    /// [`Import::with_taxes`].
+    pub fn with_supplier(mut self, supplier: Option<String>) -> Self {
+        self.merger.supplier = supplier;
         self
     }
 

@@ -217,6 +217,15 @@ pub struct SellingOptions {
     /// The stock level at which the item is running low, in thousandths of its unit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min_stock_milli: Option<i64>,
+    /// The name of the supplier from whom the item is usually ordered. See [`crate::Supplier`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub supplier: Option<String>,
+    /// That supplier's code for the item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub supplier_code: Option<String>,
+    /// The number of units in the cases in which the item is ordered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub case_size: Option<u32>,
     /// Set if the item is one of a product's variants.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub variant: Option<Box<crate::Variant>>,

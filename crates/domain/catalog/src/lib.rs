@@ -35,6 +35,7 @@ mod restrictions;
 mod scan;
 mod scanner;
 mod settings;
+mod supplier;
 mod tender_kind;
 mod tender_rule;
 mod validation;
@@ -87,6 +88,7 @@ pub use settings::{
     PartialReturns, PastBestBefore, Permission, PointsValue, Protection, SavedDiscount, Settings,
     TaxRounding, UnreceiptedReturns, WindowSettings, normalize_brand, round_to_cash,
 };
+pub use supplier::{CaseSizeError, Supplier};
 pub use tender_kind::{TenderKind, TenderLocation, TenderProperties};
 pub use tender_rule::TenderRule;
 pub use variant::{ProductId, Variant};

@@ -271,6 +271,10 @@ pub struct Settings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
     pub categories: BTreeMap<crate::Category, crate::CategoryDefaults>,
+    /// The details of suppliers, by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
+    pub suppliers: BTreeMap<String, crate::Supplier>,
 }
 
 /// The settings that the checkout window receives unchanged. They are part of every view of a lane, so they must be
@@ -634,6 +638,7 @@ impl Default for Settings {
             custom_amount_max_minor: None,
             tiles: BTreeMap::new(),
             categories: BTreeMap::new(),
+            suppliers: BTreeMap::new(),
         }
     }
 }

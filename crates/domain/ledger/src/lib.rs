@@ -88,9 +88,10 @@ pub use state::tables::{
 pub use state::tentative::{Journals, TentativeState, TentativeTables};
 pub use state::tentative_book::TentativeBook;
 pub use stock::{
-    RECOUNT_WINDOW_MS, StockImport, StockLevel, StockNews, StockVariance, transfer_digest,
+    InvoiceCheck, UncountedSearch, Worksheet, WorksheetLine, WorksheetPosting, WorksheetRow,
+    WorksheetState,
 };
-pub use stock::{UncountedSearch, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
+pub use stock::{RECOUNT_WINDOW_MS, StockImport, StockLevel, StockNews, StockVariance, row_digest};
 pub use transfers::{ChainBalance, Transfer, balance_changes, is_later_portion};
 pub use updates::UpdateProblem;
 

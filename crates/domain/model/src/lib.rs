@@ -120,11 +120,12 @@ pub use rows::{Offer, Row, Rows, is_manual_discount, manual_discount_number, row
 pub use status_change::{LaneCondition, LaneContactState, ModeKind, PeerLink, StatusChange};
 pub use stock::{
     COUNT_LANES_MAX, CUSTOM_AMOUNT_ID, ChainStore, CostCause, CostEntry, DEMAND_DAYS,
-    DeliveryNoteScans, EnteredStockLine, KitTax, MovementRank, RecentDemand, SaleKey, ShelfCount,
-    StockBooking, StockDayTotals, StockInStore, StockMove, StockMovement, StockOperation,
-    StockStamp, StockTransfer, StockTransferAction, StockTransferDifference, StockTransferLine,
-    StockTransferStage, StockTransferStep, StockValue, TransferMove, UnknownBarcode, Valuation,
-    Worth, format_milli, revalue,
+    DeliveryNoteScans, EnteredStockLine, KitTax, MovementRank, OrderStage, OrderSuggestion,
+    PurchaseOrder, PurchaseOrderLine, RecentDemand, SaleKey, ShelfCount, StockBooking,
+    StockDayTotals, StockInStore, StockMove, StockMovement, StockOperation, StockStamp,
+    StockTransfer, StockTransferAction, StockTransferDifference, StockTransferLine,
+    StockTransferStage, StockTransferStep, StockValue, SupplierInvoice, TransferMove,
+    UnknownBarcode, Valuation, Worth, format_milli, revalue,
 };
 pub use stock_task::{StockCorrection, StockTask, StockTaskLine, WorksheetKind};
 pub use stored_value::{gift_card_key, parse_gift_card_key, parse_voucher_key, voucher_key};

@@ -16,7 +16,10 @@ use crate::accumulate::{Accumulate, accumulate_fields};
 use crate::{Event, LaneId, Line, LineTax, LocalTime, Receipt, SaleEvent, StockEvent};
 pub use delivery_note::DeliveryNoteScans;
 pub use movement::{MovementRank, StockBooking, StockMovement, StockStamp};
-pub use ordering::{DEMAND_DAYS, RecentDemand};
+pub use ordering::{
+    DEMAND_DAYS, OrderStage, OrderSuggestion, PurchaseOrder, PurchaseOrderLine, RecentDemand,
+    SupplierInvoice,
+};
 pub use transfer::{
     ChainStore, StockInStore, StockTransfer, StockTransferDifference, StockTransferLine,
     StockTransferStage, StockTransferStep, TransferMove,

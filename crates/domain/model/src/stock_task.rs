@@ -4,7 +4,9 @@ use catalog::{DepartmentId, Item, ItemId, Permission};
 use money::UnitCost;
 use serde::{Deserialize, Serialize};
 
-use crate::{BusinessDay, LaneId, StockOperation, StockTransferAction};
+use crate::{
+    BusinessDay, LaneId, OrderStage, StockOperation, StockTransferAction, SupplierInvoice,
+};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -15,6 +17,8 @@ pub enum WorksheetKind {
     FullCount(Option<DepartmentId>),
     Delivery,
     SupplierReturn,
+    /// A purchase order, which moves no stock.
+    Order,
     Transfer(StockTransferAction),
 }
 
@@ -22,7 +26,7 @@ impl WorksheetKind {
     pub fn permission(&self) -> Permission {
         match self {
             Self::ShelfCount | Self::FullCount(_) => Permission::CountStock,
-            Self::Delivery => Permission::ReceiveStock,
+            Self::Delivery | Self::Order => Permission::ReceiveStock,
             Self::SupplierReturn => Permission::AdjustStock,
             Self::Transfer(_) => Permission::TransferStock,
         }
@@ -38,8 +42,13 @@ impl WorksheetKind {
         match self {
             Self::Delivery => Some(StockOperation::Receive { reference }),
             Self::SupplierReturn => Some(StockOperation::ReturnToSupplier { reference }),
-            Self::ShelfCount | Self::FullCount(_) | Self::Transfer(_) => None,
+            Self::ShelfCount | Self::FullCount(_) | Self::Order | Self::Transfer(_) => None,
         }
+    }
+
+    /// Returns whether the lines have a supplier's costs.
+    pub fn has_costs(&self) -> bool {
+        matches!(self, Self::Delivery | Self::SupplierReturn | Self::Order)
     }
 
     pub fn is_count(&self) -> bool {
@@ -61,6 +70,31 @@ pub enum StockTask {
     Fill {
         kind: WorksheetKind,
         name: String,
+        lines: Vec<StockTaskLine>,
+    },
+    /// Starts the draft of a purchase order.
+    Order {
+        supplier: String,
+        lines: Vec<StockTaskLine>,
+    },
+    SetOrderStage {
+        sheet: String,
+        stage: OrderStage,
+    },
+    /// Emails the order on this worksheet to its supplier.
+    EmailOrder(String),
+    /// Starts a delivery for an order.
+    Receive {
+        order: String,
+    },
+    /// Records or removes the invoice of a delivery, or the credit note of a return.
+    SetInvoice {
+        sheet: String,
+        invoice: Option<SupplierInvoice>,
+    },
+    /// Replaces the lines of some items on a worksheet. A quantity of zero removes an item.
+    Set {
+        sheet: String,
         lines: Vec<StockTaskLine>,
     },
     /// Adds a line to a worksheet. `replaces` removes the earlier lines of the same item and lot.
@@ -101,6 +135,22 @@ pub struct StockTaskLine {
     /// The quantity in thousandths of the item's unit.
     pub milli: i64,
     pub cost: Option<UnitCost>,
+    /// The ordered item instead of which this one was delivered.
+    #[serde(default)]
+    pub substitutes: Option<ItemId>,
+}
+
+impl StockTaskLine {
+    /// Creates a line without a lot.
+    pub fn new(item: ItemId, milli: i64, cost: Option<UnitCost>) -> StockTaskLine {
+        StockTaskLine {
+            item,
+            lot: None,
+            milli,
+            cost,
+            substitutes: None,
+        }
+    }
 }
 
 /// The true figures of a [`crate::StockMovement`].

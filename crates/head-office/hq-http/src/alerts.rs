@@ -150,5 +150,6 @@ fn mail(to: &[String], delivery: &AlertDelivery) -> smtp::Mail {
         subject,
         text,
         html: None,
+        attachments: Vec::new(),
     }
 }

@@ -23,6 +23,9 @@ CREATE TABLE stock_level (
     cost BIGINT NOT NULL,
     currency TEXT NOT NULL,
     reported_ms BIGINT NOT NULL,
+    -- A model::RecentDemand.
+    sold_milli BIGINT NOT NULL DEFAULT 0,
+    days_in_stock BIGINT NOT NULL DEFAULT 0,
     PRIMARY KEY (store, item)
 ) /* WITHOUT ROWID */;
 CREATE INDEX stock_level_by_item ON stock_level (item, store);
@@ -66,3 +69,18 @@ CREATE TABLE stock_transfer (
 );
 CREATE INDEX stock_transfer_news ON stock_transfer (store, is_news);
 CREATE INDEX stock_transfer_open ON stock_transfer (is_open, number);
+
+-- distributed by store
+CREATE TABLE purchase_order (
+    store BYTEA NOT NULL,
+    id TEXT NOT NULL,
+    at_ms BIGINT NOT NULL,
+    -- Whether head office has placed the order, and the store has yet to report it.
+    is_news BIGINT NOT NULL,
+    -- The digest of head office's request. It is empty for a store's own order.
+    request TEXT NOT NULL,
+    -- A model::PurchaseOrder as CBOR.
+    document BYTEA NOT NULL,
+    PRIMARY KEY (store, id)
+);
+CREATE INDEX purchase_order_news ON purchase_order (store, is_news);

@@ -85,7 +85,7 @@ pub use publishing::{
 pub use sharing::settlement::{SettledBalance, StoreSettlement};
 pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};
 pub use signals::{RaisedSignals, SeenSignals, hold_poll};
-pub use stock::{AllocationRequest, SummedStock};
+pub use stock::{AllocationRequest, PurchaseOrderRequest, RequestedOrderLine, SummedStock};
 pub use store_records::AddedRecord;
 pub use tables::{SchemaTable, citus_statements, schema_tables};
 

@@ -4,6 +4,7 @@
 //! transfer's shipment only from the sender, and its receipt only from the receiver.
 
 mod allocation;
+mod orders;
 mod summary;
 
 use std::cmp::Reverse;
@@ -14,8 +15,8 @@ use itertools::Itertools;
 use ledger::StoreId;
 use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
 use wire::{
-    HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockReport, HqStockRequest, HqStockResponse,
-    HqTopic,
+    HQ_STOCK_ORDERS_MAX, HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockReport, HqStockRequest,
+    HqStockResponse, HqTopic,
 };
 
 use crate::sql::{Cbor, Tx, params};
@@ -23,6 +24,7 @@ use crate::store_records::copies_of;
 use crate::{HeadOffice, Paged, Result, bail};
 
 pub use allocation::AllocationRequest;
+pub use orders::{PurchaseOrderRequest, RequestedOrderLine};
 pub use summary::SummedStock;
 
 /// The maximum number of other stores in the list sent to a store. Those in its own region come first.
@@ -119,6 +121,7 @@ fn report_status(tx: &Tx<'_>, store: StoreId) -> Result<(HqStockResponse, u64)> 
                ORDER BY number LIMIT $2";
     let response = HqStockResponse {
         previous_token,
+        orders: orders::news(tx, store)?,
         transfers: tx.decode(sql, params![store, HQ_STOCK_TRANSFERS_MAX])?,
         ..HqStockResponse::default()
     };
@@ -131,10 +134,12 @@ fn save_report(
     report: &HqStockReport,
     now_ms: u64,
 ) -> Result<HqStockResponse> {
-    let sql = "INSERT INTO stock_level (store, item, unit, milli, daily_milli, reported_ms, cost, currency, value_minor)
-               VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT (store, item) DO UPDATE
+    let sql = "INSERT INTO stock_level (store, item, unit, milli, daily_milli, reported_ms, cost, currency, value_minor,
+                 sold_milli, days_in_stock)
+               VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) ON CONFLICT (store, item) DO UPDATE
                SET unit = $3, milli = $4, daily_milli = $5, reported_ms = $6, cost = $7, currency = $8,
-                   value_minor = $9";
+                   value_minor = $9,
+                 sold_milli = $10, days_in_stock = $11";
     let levels = report
         .levels
         .iter()
@@ -152,7 +157,9 @@ fn save_report(
             it.stock
                 .cost
                 .map_or(String::new(), |cost| cost.currency.to_string()),
-            it.stock.minor
+            it.stock.minor,
+            it.demand.sold_milli,
+            it.demand.days_in_stock
         ]
     });
     tx.changing_stock(store, Some(&items), || tx.execute_each(sql, levels))?;
@@ -166,6 +173,8 @@ fn save_report(
         .iter()
         .map(|(day, totals)| params![store, day, Cbor(totals)]);
     tx.execute_each(sql, days)?;
+    orders::save_reported(tx, store, &report.orders)?;
+
     for copy in &report.transfers {
         // One unusable transfer must not hold up the store's other data.
         if copy.validate().is_ok()
@@ -267,10 +276,13 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<HqStockResponse> {
         let rows = report.levels.len().max(report.days.len());
-        if rows > HQ_STOCK_ROWS_MAX || report.transfers.len() > HQ_STOCK_TRANSFERS_MAX {
+        if rows > HQ_STOCK_ROWS_MAX
+            || report.transfers.len() > HQ_STOCK_TRANSFERS_MAX
+            || report.orders.len() > HQ_STOCK_ORDERS_MAX
+        {
             bail!(Invalid, "the stock report has too many rows");
         }
-        if rows == 0 && report.transfers.is_empty() {
+        if rows == 0 && report.transfers.is_empty() && report.orders.is_empty() {
             let (response, confirmed_ms) = self.read(move |tx| report_status(tx, store)).await?;
             let is_fresh = now_ms.saturating_sub(confirmed_ms) < CONFIRM_INTERVAL_MS;
             // Levels that head office may lack must not be confirmed.

@@ -45,8 +45,8 @@ pub use publications::{
     ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest, HqPublication,
 };
 pub use stock::{
-    HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockLevel, HqStockReport, HqStockRequest,
-    HqStockResponse,
+    HQ_STOCK_ORDERS_MAX, HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockLevel, HqStockReport,
+    HqStockRequest, HqStockResponse,
 };
 pub use upload::{
     HQ_BATCH_ENTRIES_MAX, HQ_PROBES_MAX, HqAck, HqBatch, HqFork, HqJournal, HqJournals, HqLane,

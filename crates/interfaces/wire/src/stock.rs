@@ -3,7 +3,10 @@
 //! The store reports the results of its ledger, so head office repeats none of its rules.
 
 use catalog::ItemId;
-use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
+use model::{
+    BusinessDay, ChainStore, PurchaseOrder, RecentDemand, StockDayTotals, StockInStore,
+    StockTransfer,
+};
 use money::Unit;
 use serde::{Deserialize, Serialize};
 
@@ -11,6 +14,8 @@ use serde::{Deserialize, Serialize};
 pub const HQ_STOCK_ROWS_MAX: usize = 1000;
 /// The maximum number of transfers in one message.
 pub const HQ_STOCK_TRANSFERS_MAX: usize = 8;
+/// The maximum number of purchase orders in one message.
+pub const HQ_STOCK_ORDERS_MAX: usize = 2;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HqStockRequest {
@@ -30,6 +35,7 @@ pub struct HqStockReport {
     pub levels: Vec<HqStockLevel>,
     pub days: Vec<(BusinessDay, StockDayTotals)>,
     pub transfers: Vec<StockTransfer>,
+    pub orders: Vec<PurchaseOrder>,
     /// For each day that was closed twice, the lane whose close the store kept. The order of the store's log decides
     /// this, and the journals do not show it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -46,6 +52,7 @@ pub struct HqStockLevel {
     pub stock: model::StockValue,
     /// The average quantity sold per day in recent weeks.
     pub daily_milli: i64,
+    pub demand: RecentDemand,
 }
 
 /// The response to an [`HqStockRequest`]. Fields that the request did not ask for are empty.
@@ -55,6 +62,8 @@ pub struct HqStockResponse {
     /// has reported since or head office was restored, and the lane reports everything again.
     pub previous_token: u64,
     pub transfers: Vec<StockTransfer>,
+    /// The orders that head office has placed, until the store reports them.
+    pub orders: Vec<PurchaseOrder>,
     pub stores: Vec<ChainStore>,
     pub levels: Vec<StockInStore>,
 }

@@ -6,6 +6,7 @@ pub mod enrollment;
 pub mod health;
 pub mod joining;
 mod merging;
+mod orders;
 pub mod publications;
 pub mod status;
 pub mod stock;

@@ -290,6 +290,7 @@ impl Receipts {
             u128::from_be_bytes(self.store.core.random.next_id())
         );
         let email = Email {
+            attachments: Vec::new(),
             id,
             sender_name,
             to: to.clone(),

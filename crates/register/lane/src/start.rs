@@ -210,11 +210,12 @@ impl Lane {
             reports: Arc::new(Reports {
                 store: store.clone(),
                 checkout: checkout.clone(),
-                peripherals,
+                peripherals: peripherals.clone(),
             }),
             stock: Arc::new(Stock {
                 store: store.clone(),
                 access: access.clone(),
+                peripherals: peripherals.clone(),
                 lookups: Default::default(),
             }),
             changes,

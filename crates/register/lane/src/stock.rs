@@ -104,6 +104,7 @@ fn listed(
 pub struct Stock {
     pub(crate) store: Arc<Store>,
     pub(crate) access: Arc<AccessControl>,
+    pub(crate) peripherals: Arc<peripherals::Peripherals>,
     pub(crate) lookups: StockLookups,
 }
 

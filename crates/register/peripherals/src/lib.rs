@@ -17,7 +17,7 @@ use replica::{Identity, LaneTimeouts, ReplicaWatch, RpcClient, Tasks, TentativeR
 use storage::{CustomerDb, Journal, StateReader};
 
 pub use cards::{CardTerminal, DeliveryState};
-pub use mail::{Email, MailError, MailQueue, Mailer};
+pub use mail::{Email, EmailAttachment, MailError, MailQueue, Mailer};
 pub use print::{
     PrintFailure, PrintHandle, PrintProgress, PrintRedirector, PrintRequestError, ReceiptPrinter,
     RedirectError, RedirectedJobs, attachment_document, receipt_document, report_names,

@@ -1,4 +1,4 @@
-//! Sends receipts by email. Each message is stored in the lane's data directory until the mail server accepts
+//! Sends receipts and orders by email. Each message is stored in the lane's data directory until the mail server accepts
 //! it, so it survives outages and restarts. A crash right after sending causes a duplicate with the same
 //! message id. Addresses are never journaled or logged, and erasing a customer removes their queued messages.
 
@@ -33,10 +33,20 @@ pub struct Email {
     pub to: String,
     pub subject: String,
     pub text: String,
+    /// Empty if the email is only plain text.
     pub html: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub attachments: Vec<EmailAttachment>,
     pub made_at_ms: u64,
     /// The customer on the receipt.
     pub customer: Option<catalog::CustomerId>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct EmailAttachment {
+    pub name: String,
+    pub media_type: String,
+    pub bytes: Vec<u8>,
 }
 
 /// The reason an email was not sent. Only `Rejected` concerns one email; the others stop all of them.

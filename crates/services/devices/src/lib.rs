@@ -12,6 +12,7 @@
 
 mod attachments;
 mod barcode;
+mod canvas;
 mod code_page;
 mod customer_display;
 mod delivery_note;
@@ -24,6 +25,7 @@ pub mod nexo;
 pub mod pdf;
 pub mod printer;
 mod printout;
+mod purchase_order;
 mod qr;
 mod raster;
 mod receipt;
@@ -40,11 +42,13 @@ mod typeset;
 mod wire;
 
 pub use attachments::{ReceiptAttachment, badge_document, render_badge_pdf, requires_signature};
+pub use canvas::Paper;
 pub use catalog::Bitmap;
 pub use customer_display::customer_display_rows;
 pub use delivery_note::delivery_note_document;
 pub use document::{Align, Block, Document, DocumentError, Emphasis, RECEIPT_COLUMNS};
 pub use formats::{DocumentFormat, DocumentTitle};
+pub use purchase_order::{purchase_order_csv, purchase_order_pdf, purchase_order_title};
 pub use receipt::{PrintKind, ReceiptStyle, receipt_document, receipt_style};
 pub use recovery_key::recovery_key_document;
 pub use refund_slip::RefundSlip;

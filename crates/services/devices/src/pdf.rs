@@ -10,6 +10,7 @@ use pdf_writer::{Content, Finish, Name, Pdf, Rect, Ref, Str, TextStr};
 use unicode_width::UnicodeWidthStr as _;
 
 use crate::barcode::encode_code_128;
+use crate::canvas::{Canvas, Face, TextMark};
 use crate::code_page::encode_char;
 use crate::document::TextRow;
 use crate::qr::Qr;
@@ -119,6 +120,115 @@ pub fn render(document: &Document, title: &str) -> Vec<u8> {
         pdf.stream(content_ref, &content(blocks, total_height, han));
     }
     pdf.finish()
+}
+
+/// The resource name and the standard font of each [`Face`].
+const FACES: [(Name<'static>, Name<'static>); 4] = [
+    (PLAIN, Name(b"Courier")),
+    (BOLD, Name(b"Courier-Bold")),
+    (Name(b"F3"), Name(b"Helvetica")),
+    (Name(b"F4"), Name(b"Helvetica-Bold")),
+];
+/// The width to which Helvetica is condensed, so that its capitals are no wider than Courier's on average.
+const SANS_SCALE: f32 = 0.88;
+
+/// Renders one page for each canvas. The pages' width and height are in dots.
+pub(crate) fn render_canvases(
+    pages: &[Canvas],
+    (width, height): (f32, f32),
+    title: &str,
+) -> Vec<u8> {
+    let mut ids = (1..).map(Ref::new);
+    let mut next = || ids.next().expect("the range of object ids is unbounded");
+    let [catalog, tree, info] = [next(), next(), next()];
+    let fonts = FACES.map(|_| next());
+    let refs = pages.iter().map(|_| (next(), next())).collect_vec();
+
+    let mut pdf = Pdf::new();
+    // A label only fits its sheet at the actual size.
+    pdf.catalog(catalog)
+        .pages(tree)
+        .viewer_preferences()
+        .pair(Name(b"PrintScaling"), Name(b"None"));
+    pdf.document_info(info)
+        .title(TextStr(title))
+        .producer(TextStr("Lanemesh"));
+    let count = i32::try_from(refs.len()).expect("the page count fits in i32");
+    pdf.pages(tree)
+        .kids(refs.iter().map(|(page, _)| *page))
+        .count(count);
+    for (font, (_, name)) in fonts.into_iter().zip(FACES) {
+        pdf.type1_font(font)
+            .base_font(name)
+            .encoding_predefined(Name(b"WinAnsiEncoding"));
+    }
+
+    for (canvas, (page_ref, content_ref)) in pages.iter().zip(refs) {
+        let mut page = pdf.page(page_ref);
+        page.media_box(Rect::new(0.0, 0.0, width * DOT, height * DOT));
+        page.parent(tree).contents(content_ref);
+        page.resources()
+            .fonts()
+            .pairs(FACES.map(|it| it.0).into_iter().zip(fonts));
+        page.finish();
+
+        let mut content = Content::new();
+        content.transform([DOT, 0.0, 0.0, DOT, 0.0, height * DOT]);
+        for bar in &canvas.bars {
+            content.rect(
+                bar.left as f32,
+                -(bar.top as f32),
+                bar.width as f32,
+                -(bar.height as f32),
+            );
+        }
+        if !canvas.bars.is_empty() {
+            content.fill_nonzero();
+        }
+        for text in &canvas.texts {
+            draw_text_mark(&mut content, text);
+        }
+        pdf.stream(content_ref, &content.finish());
+    }
+    pdf.finish()
+}
+
+/// Draws text on a page whose unit is a dot, and whose origin is its top left corner.
+fn draw_text_mark(content: &mut Content, mark: &TextMark) {
+    let [left, baseline, column] = [mark.left, mark.baseline, mark.column].map(|dots| dots as f32);
+    let (row, columns) = mark.to_row();
+    let emphasis = row.emphasis;
+
+    match render_row(row, columns, HanVariant::default()) {
+        RenderedRow::Text(row) => {
+            let letters = row.left.chars().filter_map(encode_char).collect_vec();
+            let scale = if matches!(mark.face, Face::Sans | Face::SansBold) {
+                SANS_SCALE
+            } else {
+                1.0
+            };
+            content
+                .begin_text()
+                .set_font(FACES[mark.face as usize].0, column / CHAR_WIDTH)
+                .set_text_matrix([scale, 0.0, 0.0, 1.0, left, -baseline])
+                .show(Str(&letters))
+                .end_text();
+        }
+        RenderedRow::Outlines(path) => {
+            // `draw_outlines` draws at a receipt's margin and size.
+            let scale = column / (CHAR_WIDTH * FONT_SIZE);
+            content.save_state().transform([
+                scale,
+                0.0,
+                0.0,
+                scale,
+                left - MARGIN * scale,
+                -baseline,
+            ]);
+            draw_outlines(content, 0.0, &path, emphasis);
+            content.restore_state();
+        }
+    }
 }
 
 /// Returns the resource name for the image at `index` on a page.

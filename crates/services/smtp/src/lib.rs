@@ -1,4 +1,4 @@
-//! Sends email over SMTP, for a lane's receipts and head office's alerts.
+//! Sends email over SMTP, for a lane's receipts and orders, and for head office's alerts.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use catalog::{MailSecurity, MailServer};
 use futures::channel::oneshot;
 use futures::future::BoxFuture;
 use lettre::message::header::ContentType;
-use lettre::message::{Mailbox, MultiPart};
+use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::{Address, Message, SmtpTransport, Transport};
 
@@ -21,12 +21,16 @@ pub struct Mail {
     pub subject: String,
     pub text: String,
     pub html: Option<String>,
+    /// The name, media type and content of each file. Only a plain text can have any.
+    pub attachments: Vec<(String, String, Vec<u8>)>,
 }
 
 #[derive(Debug, thiserror::Error)]
 pub enum SmtpError {
     #[error(transparent)]
     Address(#[from] lettre::address::AddressError),
+    #[error(transparent)]
+    MediaType(#[from] lettre::message::header::ContentTypeErr),
     #[error(transparent)]
     Message(#[from] lettre::error::Error),
     #[error(transparent)]
@@ -83,6 +87,15 @@ fn message(server: &MailServer, mail: Mail) -> Result<Message, SmtpError> {
         .subject(mail.subject);
     for address in mail.to {
         builder = builder.to(Mailbox::new(None, address.parse()?));
+    }
+
+    if !mail.attachments.is_empty() {
+        let mut parts = MultiPart::mixed().singlepart(SinglePart::plain(mail.text));
+        for (name, media_type, bytes) in mail.attachments {
+            parts = parts
+                .singlepart(Attachment::new(name).body(bytes, ContentType::parse(&media_type)?));
+        }
+        return Ok(builder.multipart(parts)?);
     }
 
     Ok(match mail.html {

@@ -4,11 +4,14 @@
 
 mod correct;
 pub(crate) mod entry;
+mod grid;
 mod history;
 mod levels;
+mod orders;
 mod review;
 mod sheets;
 mod start;
+pub(crate) mod suppliers;
 mod transfers;
 
 use std::collections::BTreeMap;
@@ -23,7 +26,9 @@ use reports::{MovementCause, ReportDb, ReportError, ReportFilter, ReportScope, R
 
 use crate::table::DataCell;
 use crate::widgets::Tint;
-use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, t};
+use crate::{
+    Access, Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, t,
+};
 
 /// The number of days for which a cost increase or a cash difference is pointed out.
 pub(crate) const RECENT_DAYS: usize = 30;
@@ -45,6 +50,8 @@ pub struct ItemStock {
     pub milli: Option<i64>,
     /// The average daily sales over the last three to four weeks.
     pub daily_milli: i64,
+    /// The sales from which an order is suggested. Only a single store has them.
+    pub demand: model::RecentDemand,
     /// Whether the item was first stocked too recently to tell how it sells. Head office does not know.
     pub is_new: bool,
     /// The value of the stock on hand, in minor units.
@@ -158,7 +165,7 @@ impl SiteStock {
 
 impl Cx {
     /// Carries out a task in the viewer's name, at most once for each [`Cx::form_id`].
-    pub(crate) fn perform(&self, task: StockTask) -> OfficeResult<PerformedTask> {
+    pub fn perform(&self, task: StockTask) -> OfficeResult<PerformedTask> {
         if self.site.is_head_office {
             return Err(self.invalid("stock-in-store"));
         }
@@ -197,6 +204,29 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::get("/stock/return", View, start::return_page),
         PageRoute::post("/stock/return", Stock, start::supplier_return),
         PageRoute::form("/stock/correct", Permit::Edit, correct::page, correct::save),
+        PageRoute::get("/stock/suppliers", View, suppliers::list),
+        PageRoute::form(
+            "/stock/supplier",
+            Permit::Settings,
+            suppliers::page,
+            suppliers::save,
+        ),
+        PageRoute::get("/stock/orders", View, orders::list),
+        PageRoute::form(
+            "/stock/orders/new",
+            Access::ORDERING,
+            suppliers::suggestion,
+            suppliers::order,
+        ),
+        PageRoute::get("/stock/order", View, orders::page),
+        PageRoute::get("/stock/order/pdf", Costs, orders::download),
+        PageRoute::get("/stock/order/csv", Costs, orders::download),
+        PageRoute::post("/stock/order/stage", Access::ORDERING, orders::set_stage),
+        PageRoute::post("/stock/order/email", Access::ORDERING, orders::email),
+        PageRoute::post("/stock/order/receive", Stock, orders::receive),
+        PageRoute::post("/stock/order/fill", Stock, orders::fill),
+        PageRoute::post("/stock/invoice", Permit::Edit, orders::save_invoice),
+        PageRoute::form("/stock/grid", Stock, grid::page, grid::save),
         PageRoute::get("/stock/count", View, start::count_page),
         PageRoute::post("/stock/count", Stock, start::count),
         PageRoute::form("/stock/sheet", Stock, sheets::page, sheets::add),
@@ -245,7 +275,7 @@ pub(crate) fn confirm(
     cx.done_with_undo(url, message, &undo_url.unwrap_or_default())
 }
 
-/// Starts a worksheet with these lines, and redirects to it.
+/// Starts a worksheet with these lines, or puts them on the one that the parameter `sheet` names, and redirects to it.
 pub(crate) fn fill_worksheet(
     cx: &Cx,
     kind: model::WorksheetKind,
@@ -253,6 +283,14 @@ pub(crate) fn fill_worksheet(
     lines: Vec<model::StockTaskLine>,
 ) -> PageResult {
     const NAME_CHARS_MAX: usize = 60;
+
+    if let Some(sheet) = cx.given("sheet").filter(|_| kind.has_costs()) {
+        cx.perform(StockTask::Set {
+            sheet: sheet.clone(),
+            lines,
+        })?;
+        return cx.done(&sheets::url(cx, &sheet), "stock-worksheet-filled");
+    }
 
     let name = format!("{name:.NAME_CHARS_MAX$}");
     let done = cx.perform(StockTask::Fill { kind, name, lines })?;
@@ -262,9 +300,22 @@ pub(crate) fn fill_worksheet(
     cx.done(&sheets::url(cx, &sheet), "stock-worksheet-filled")
 }
 
+/// Returns the id and the title of each order and delivery that is being entered.
+pub(crate) fn open_supplier_sheets(
+    cx: &Cx,
+    records: &SiteRecords,
+) -> OfficeResult<Vec<(String, String)>> {
+    let mut open = start::all_sheets(cx, records)?;
+    open.retain(|it| it.state == ledger::WorksheetState::Open && it.kind.has_costs());
+    Ok(open
+        .iter()
+        .map(|it| (it.id.clone(), sheets::title(cx, records, it)))
+        .collect())
+}
+
 fn undo(cx: &Cx) -> PageResult {
-    use StockTask::{SetDiscarded, SetRemoved, Undo};
-    let Ok(task @ (Undo { .. } | SetRemoved { .. } | SetDiscarded { .. })) =
+    use StockTask::{SetDiscarded, SetOrderStage, SetRemoved, Undo};
+    let Ok(task @ (Undo { .. } | SetRemoved { .. } | SetDiscarded { .. } | SetOrderStage { .. })) =
         serde_json::from_str(cx.param("task"))
     else {
         return Err(OfficeError::NotFound);
@@ -277,6 +328,8 @@ fn undo(cx: &Cx) -> PageResult {
 fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
     let tabs = [
         ("/stock", Permit::View, "stock-on-hand"),
+        ("/stock/orders", Permit::View, "orders-title"),
+        ("/stock/suppliers", Permit::View, "suppliers-title"),
         ("/stock/movements", Permit::Reports, "stock-movements"),
         ("/stock/value", Permit::Costs, "stock-value"),
         ("/stock/transfers", Permit::View, "stock-transfers"),

@@ -44,7 +44,10 @@ impl Header {
                 &["gtin", "sold_by", "price", "description"]
             }
             ImportKind::Items => &["gtin", "sold_by"],
-            ImportKind::Prices | ImportKind::Count | ImportKind::Delivery => &["gtin"],
+            ImportKind::Prices
+            | ImportKind::SupplierPrices
+            | ImportKind::Count
+            | ImportKind::Delivery => &["gtin"],
             _ => &[],
         };
         for &field in wanted {

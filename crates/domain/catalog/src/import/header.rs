@@ -31,6 +31,9 @@ const ITEM_COLUMNS: &[&str] = &[
     "cost default_unit_cost cost_per_item unit_cost cost_price supply_price default_cost standard_price \
      einkaufspreis ek kosten coût prix_d_achat coste costo wholesale wholesale_price",
     "min_stock stock_alert_count* low_stock* reorder_point* minimum_stock mindestbestand stock_minimum stock_mínimo",
+    "supplier supplier_name default_vendor_name lieferant fournisseur proveedor",
+    "supplier_code supplier_sku vendor_code vendor_sku default_vendor_code",
+    "case_size case_pack units_per_case",
     "other_id token system_id clover_id id",
     "group handle url_handle style_group",
     "option variation_name option1_value option2_value option3_value option_1_value option_2_value option_3_value \
@@ -86,11 +89,21 @@ const LOT_COLUMN: &str = "lot lot_number batch";
 const DELIVERY_COLUMNS: &[&str] = &[
     "stock qty_received received qty_shipped shipped ship_qty delivered qty quantity units cases cases_* cartons",
     "cost unit_cost net_cost wholesale rate unit_price net_price price price_each each case_cost case_price amount",
+    "item_id supplier_code supplier_sku vendor_code vendor_sku vendor_item*",
     "line_total extended ext_price extended_price ext_cost net_total net_amount total",
     // A plain quantity may count cases or units. See `Header::recognize_cases`.
     "case_size",
     "discount discount_* disc disc_* rabatt remise descuento",
     LOT_COLUMN,
+];
+
+/// On a supplier's price list, a price is the store's cost too, and an item number is the supplier's.
+const SUPPLIER_PRICE_COLUMNS: &[&str] = &[
+    "item_id supplier_code supplier_sku vendor_code vendor_sku vendor_item* sku item_number item_no item_code \
+     product_code article_number code",
+    "cost new_cost unit_cost net_cost wholesale unit_price net_price case_cost case_price price price_each each",
+    "case_size case_pack units_per_case pack pack_qty case_qty",
+    "discount discount_* disc disc_* rabatt remise descuento",
 ];
 
 const CUSTOMER_COLUMNS: &[&str] = &[
@@ -173,6 +186,7 @@ fn columns(kind: ImportKind) -> Vec<&'static str> {
             return with_item_columns(&own, &["stock"]);
         }
         ImportKind::Delivery => return with_item_columns(DELIVERY_COLUMNS, &[]),
+        ImportKind::SupplierPrices => return with_item_columns(SUPPLIER_PRICE_COLUMNS, &[]),
         ImportKind::Items => ITEM_COLUMNS,
         ImportKind::Departments => &["department_id", "name"],
         ImportKind::Taxes => &[
@@ -544,6 +558,7 @@ impl Header {
                 &[]
             }
             ImportKind::Prices => &["price"],
+            ImportKind::SupplierPrices => &["cost"],
             ImportKind::Count | ImportKind::Delivery => &["stock"],
             ImportKind::Departments => &["department_id"],
             // An item export may also have a `tax_id` column. If there are unrecognized columns, require

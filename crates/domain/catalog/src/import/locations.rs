@@ -23,7 +23,9 @@ impl Header {
         chosen: Option<&str>,
         map: &mut ColumnMap,
     ) -> Vec<usize> {
-        if !self.kind.is_about_items() || self.kind == ImportKind::Delivery {
+        if !self.kind.is_about_items()
+            || matches!(self.kind, ImportKind::Delivery | ImportKind::SupplierPrices)
+        {
             return Vec::new();
         }
 

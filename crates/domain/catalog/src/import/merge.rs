@@ -68,6 +68,10 @@ pub struct Merger {
     /// The store's items without a barcode by their folded names, once a row has needed them. A name that several have
     /// has no id.
     unlabeled: Option<BTreeMap<String, Option<crate::ItemId>>>,
+    /// The supplier who has sent the file.
+    pub(super) supplier: Option<String>,
+    /// That supplier's items by their codes, once a row has needed them. A code that several items have means none.
+    supplied: Option<BTreeMap<String, Option<crate::ItemId>>>,
     /// The store's products, once a row has added a variant.
     products: Option<new_items::KnownProducts>,
     /// The number of new items that got the default tax, although it is only one of several.
@@ -331,7 +335,10 @@ impl Merger {
                 }
                 self.separate_namesake(&mut patch);
             }
-            ImportKind::Prices | ImportKind::Count | ImportKind::Delivery => {
+            ImportKind::Prices
+            | ImportKind::SupplierPrices
+            | ImportKind::Count
+            | ImportKind::Delivery => {
                 let merged =
                     store.map_or(Ok(Vec::new()), |store| self.merge_known_item(patch, store));
                 return merged.map_err(|Problems(problems)| problems);
@@ -361,7 +368,11 @@ impl Merger {
                 self.merge_good_cells(&mut patch, Some(old), has_tax, store)
             }
             (
-                ImportKind::Items | ImportKind::Prices | ImportKind::Count | ImportKind::Delivery,
+                ImportKind::Items
+                | ImportKind::Prices
+                | ImportKind::SupplierPrices
+                | ImportKind::Count
+                | ImportKind::Delivery,
                 _,
             ) => self.merge_good_cells(&mut patch, None, has_tax, store),
             (ImportKind::Departments, _) => reference::department(&patch, &mut self.seen),
@@ -748,6 +759,7 @@ fn field_name(field: &str, language: Language) -> &str {
         "cost" => row::FIELD_COST,
         "minimum stock" => row::FIELD_MIN_STOCK,
         "net quantity" => row::FIELD_NET_QUANTITY,
+        "case size" => row::FIELD_CASE_SIZE,
         "price" => row::FIELD_PRICE,
         "role" => row::FIELD_ROLE,
         "stock" => row::FIELD_STOCK,
@@ -827,9 +839,11 @@ fn assign_item_id(patch: &mut RowPatch, store: Store<'_>) {
 /// Returns the store's existing record for a row.
 fn existing_record(patch: &RowPatch, store: &dyn Reference) -> Option<Record> {
     match patch.kind {
-        ImportKind::Items | ImportKind::Prices | ImportKind::Count | ImportKind::Delivery => {
-            store.item(&patch.get("item_id").into()).map(Record::Item)
-        }
+        ImportKind::Items
+        | ImportKind::Prices
+        | ImportKind::SupplierPrices
+        | ImportKind::Count
+        | ImportKind::Delivery => store.item(&patch.get("item_id").into()).map(Record::Item),
         ImportKind::Departments => store
             .department(&slugify(patch.get("department_id")).as_str().into())
             .map(Record::Department),
@@ -943,6 +957,9 @@ impl Item {
             ("choose", choices.join(";")),
             ("tare", how.tare_grams.to_string()),
             ("min_stock", cell(how.min_stock_milli.map(format_milli))),
+            ("supplier", cell(how.supplier.as_ref())),
+            ("supplier_code", cell(how.supplier_code.as_ref())),
+            ("case_size", cell(how.case_size)),
             ("floor", cell(how.floor)),
             ("gift_card", format_bool(how.gift_card)),
             ("attributes", how.attributes.to_text()),

@@ -287,7 +287,7 @@ impl Translator {
             let is_archived = is_archived || is_inactive(&status);
             patch.set("archived", if is_archived { "yes" } else { "no" });
         }
-        if header.has("case_size") {
+        if header.has("case_size") || patch.kind == ImportKind::SupplierPrices {
             let basis = [("case", "case carton"), ("unit", "unit each")]
                 .into_iter()
                 .find(|(_, words)| header.is_named("cost", words));

@@ -4,6 +4,7 @@
 //! - `kit`: components, such as `4711 x 2; 4712 x 0.5`;
 //! - `choose`: the buyer's choices for a kit, such as `6 of 4801 4802 4803; 1 of 4901 4902`;
 //! - `min_stock`: the stock level at which the item is running low;
+//! - `supplier`, `supplier_code` and `case_size`: how the item is ordered;
 //! - `tare`: a weight in grams;
 //! - `attributes`: pairs such as `organic=yes size=xl`.
 
@@ -12,7 +13,9 @@ use itertools::Itertools;
 use money::{Quantity, Unit};
 
 use super::{ImportProblem, Problems, RowPatch};
-use crate::{Attributes, Category, ItemId, KitChoice, KitPart, NetQuantity, SellingOptions};
+use crate::{
+    Attributes, Category, ItemId, KitChoice, KitPart, NetQuantity, SellingOptions, Supplier,
+};
 
 const TARE_GRAMS_MAX: i64 = 100_000;
 
@@ -35,6 +38,11 @@ pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
         subcategory: Category::subcategory(cells.get("subcategory")),
         net_quantity: NetQuantity::parse(cells.get("net_quantity"))
             .or_else(|| NetQuantity::parse(cells.get("package_size"))),
+        supplier: given(cells, "supplier"),
+        supplier_code: given(cells, "supplier_code"),
+        case_size: Supplier::parse_case_size(cells.get("case_size"))
+            .ok()
+            .flatten(),
         ..SellingOptions::default()
     };
     problems.finish()?;
@@ -42,6 +50,10 @@ pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
     options.fee |= options.is_deposit;
     options.min_stock_milli = min_stock_milli(cells)?;
     Ok(options)
+}
+
+fn given(cells: &RowPatch, field: &str) -> Option<String> {
+    cells.has_value(field).then(|| cells.get(field).to_owned())
 }
 
 fn item(text: &str) -> Option<ItemId> {

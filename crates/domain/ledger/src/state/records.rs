@@ -340,6 +340,8 @@ pub enum ExceptionKind {
     TransferWaiting,
     /// A transfer arrived with other quantities than were shipped, or was recorded twice.
     TransferDiffers,
+    /// Two lanes that could not reach each other may have received the same delivery.
+    DeliveredTwice,
     /// Head office published a record that the store had also changed. See [`catalog::ConflictRule`].
     RecordConflict,
     /// Receipts arrived for a business day that was already closed, so its Z report does not include them.

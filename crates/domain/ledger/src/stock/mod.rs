@@ -8,6 +8,7 @@
 mod counts;
 mod demand;
 mod movements;
+mod orders;
 mod position;
 mod transfers;
 mod value;
@@ -35,9 +36,12 @@ use position::{Cause, Movement, Place, Stamp};
 use value::{Books, CostChange};
 
 pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
+pub use orders::InvoiceCheck;
 pub use position::StockLevel;
-pub use transfers::{StockNews, transfer_digest};
-pub use worksheets::{UncountedSearch, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
+pub use transfers::{StockNews, row_digest};
+pub use worksheets::{
+    UncountedSearch, Worksheet, WorksheetLine, WorksheetPosting, WorksheetRow, WorksheetState,
+};
 
 /// The moment at which the stock in a change set counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -227,7 +231,10 @@ impl Rules<'_> {
         match event {
             StockEvent::StockMoved { .. } | StockEvent::StockCorrected { .. } => {
                 let replaced_milli = match event {
-                    StockEvent::StockCorrected { replaced_milli, .. } => *replaced_milli,
+                    StockEvent::StockCorrected { replaced_milli, .. } => {
+                        self.bump_orders_revision()?;
+                        *replaced_milli
+                    }
                     _ => 0,
                 };
                 let Some(version) = event.movement(stamp) else {

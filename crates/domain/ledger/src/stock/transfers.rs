@@ -49,9 +49,9 @@ struct OwnStep {
     transfer: StockTransfer,
 }
 
-/// Returns a number that changes with any part of a transfer.
-pub fn transfer_digest(transfer: &StockTransfer) -> u64 {
-    short_digest(&encode(transfer))
+/// Returns a number that changes with any part of a transfer or another document.
+pub fn row_digest(document: &impl Serialize) -> u64 {
+    short_digest(&encode(document))
 }
 
 /// A row of [`Table::StockTransfer`].
@@ -111,7 +111,7 @@ impl StoreView<'_> {
         Ok(self.transfer_record(number)?.map(|record| record.transfer))
     }
 
-    /// Returns the [`transfer_digest`] of up to `limit` transfers whose numbers come after `after`.
+    /// Returns the [`row_digest`] of up to `limit` transfers whose numbers come after `after`.
     pub fn stock_transfer_digests(
         &self,
         after: &str,
@@ -396,7 +396,7 @@ impl Rules<'_> {
         let key = transfer.number.as_bytes();
         let open = transfer.is_open().then_some([1].as_slice());
         self.tables.set(Table::OpenStockTransfer, key, open)?;
-        self.put_row(Table::StockTransferDigest, key, &transfer_digest(transfer))?;
+        self.put_row(Table::StockTransferDigest, key, &row_digest(transfer))?;
         self.put_row(Table::StockTransfer, key, &record)
     }
 }

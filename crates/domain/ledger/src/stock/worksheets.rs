@@ -1,4 +1,4 @@
-//! Worksheets: the counts, deliveries and transfers that people are still entering in the back office.
+//! Worksheets: the counts, orders, deliveries and transfers that people enter in the back office.
 //!
 //! A worksheet changes no stock until it is posted. It is journaled so that several people can fill it in at
 //! different lanes, and so that it survives the loss of a lane. The latest version of each row wins, in any
@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{EmployeeId, ItemId, Reference};
 use itertools::Itertools;
-use model::{LocalTime, ShelfCount, WorksheetKind};
+use model::{LaneId, LocalTime, ShelfCount, SupplierInvoice, WorksheetKind};
 use money::UnitCost;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::position::Stamp;
 use crate::log::apply::Rules;
 use crate::state::store::decode;
-use crate::{Entry, Hlc, Result, Rows, StoreView, Table};
+use crate::{Entry, Hlc, Result, Rows, Seq, StoreView, Table};
 
 /// The number of items that are searched for uncounted stock in one snapshot.
 const UNCOUNTED_PAGE_ITEMS: usize = 200;
@@ -29,6 +29,8 @@ const LOTS_MAX: usize = 1000;
 pub enum WorksheetState {
     Open,
     Posted,
+    /// An order for which nothing more is expected.
+    Closed,
     Discarded,
 }
 
@@ -36,7 +38,7 @@ pub enum WorksheetState {
 pub struct Worksheet {
     pub id: String,
     pub kind: WorksheetKind,
-    /// The shelf, the delivery note or the other store. It may be empty.
+    /// The shelf, the order's number, the delivery note or the other store. It may be empty.
     pub name: String,
     pub state: WorksheetState,
     pub by: EmployeeId,
@@ -48,9 +50,53 @@ pub struct Worksheet {
     /// The moment as of which a delivery or a return to a supplier was last posted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moved: Option<LocalTime>,
+    /// Where a delivery was last posted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub posting: Option<WorksheetPosting>,
+    /// The supplier of an order, or of a delivery for one.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub supplier: String,
+    /// The id of the order that a delivery is for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub order: Option<String>,
+    /// When an order's email was last queued.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sent: Option<LocalTime>,
+}
+
+/// The lane that has posted a worksheet, and the next sequence number of each journal that it held.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorksheetPosting {
+    pub lane: LaneId,
+    pub seen: Vec<(LaneId, Seq)>,
 }
 
 impl Worksheet {
+    /// Creates an open worksheet.
+    pub fn new(
+        id: String,
+        kind: WorksheetKind,
+        name: &str,
+        by: EmployeeId,
+        at: LocalTime,
+    ) -> Worksheet {
+        Worksheet {
+            id,
+            kind,
+            name: model::truncate_text(name.trim()),
+            state: WorksheetState::Open,
+            by,
+            at,
+            zero: ShelfCount::default(),
+            round: 0,
+            moved: None,
+            posting: None,
+            supplier: String::new(),
+            order: None,
+            sent: None,
+        }
+    }
+
     /// Returns the name with which the movements of the current round begin.
     pub fn document(&self) -> String {
         format!("{}/{}", self.id, self.round)
@@ -66,6 +112,9 @@ pub struct WorksheetLine {
     /// The quantity and, on a count, the moment at which it was entered.
     pub count: ShelfCount,
     pub cost: Option<UnitCost>,
+    /// The ordered item instead of which this one was delivered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub substitutes: Option<ItemId>,
     pub by: EmployeeId,
     pub at: LocalTime,
     pub is_removed: bool,
@@ -94,6 +143,8 @@ impl WorksheetLine {
 pub enum WorksheetRow {
     Sheet(Worksheet),
     Line(WorksheetLine),
+    /// The id of a delivery or a return to a supplier, and its invoice or credit note.
+    Invoice(String, Option<SupplierInvoice>),
 }
 
 /// The progress of [`StoreView::next_uncounted`], which reads a large store in several snapshots.
@@ -122,10 +173,17 @@ impl<'a> UncountedSearch<'a> {
 }
 
 impl StoreView<'_> {
-    fn worksheet_rows<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>> {
+    pub(super) fn stamped_worksheet_rows<T: DeserializeOwned>(
+        &self,
+        prefix: &str,
+    ) -> Result<Vec<(Stamp, T)>> {
         let rows = Rows::with_prefix(self.tables, Table::Worksheet, prefix.as_bytes());
-        rows.map(|found| Ok(decode::<(Stamp, T)>(&found?.1)?.1))
-            .collect()
+        rows.map(|found| decode(&found?.1)).collect()
+    }
+
+    fn worksheet_rows<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>> {
+        let rows = self.stamped_worksheet_rows(prefix)?.into_iter();
+        Ok(rows.map(|(_, row)| row).collect())
     }
 
     pub fn worksheets(&self) -> Result<Vec<Worksheet>> {
@@ -259,6 +317,7 @@ impl StoreView<'_> {
                     lot,
                     count: sheet.zero.clone(),
                     cost: None,
+                    substitutes: None,
                     by: sheet.by.clone(),
                     at: sheet.at,
                     is_removed: false,
@@ -341,8 +400,17 @@ impl Rules<'_> {
         let stamp = Stamp::from((hlc.wall_ms, hlc.counter, entry.lane.tag(), entry.seq));
         match new {
             WorksheetRow::Sheet(sheet) => {
-                self.keep_latest(&format!("sheet/{}", sheet.id), stamp, sheet)
+                self.keep_latest(&format!("sheet/{}", sheet.id), stamp, sheet)?;
+                if sheet.kind == WorksheetKind::Delivery && sheet.state == WorksheetState::Posted {
+                    self.report_repeated_delivery(entry, sheet)?;
+                }
+                self.bump_orders_revision()
             }
+            WorksheetRow::Invoice(sheet, invoice) => self.keep_latest(
+                &format!("invoice/{sheet}"),
+                stamp,
+                &(sheet.clone(), invoice.clone()),
+            ),
             WorksheetRow::Line(line) => {
                 self.keep_latest(&format!("line/{}/{}", line.sheet, line.id), stamp, line)
             }

@@ -151,6 +151,9 @@ pub fn records() -> Vec<Record> {
     ham.deposit = Some(usd(25));
     ham.brand = Some("Hill Farm".to_owned());
     ham.selling = SellingOptions {
+        supplier: Some("Acme".into()),
+        supplier_code: Some("A-1".into()),
+        case_size: Some(12),
         open_price: true,
         ask_serial: true,
         not_returnable: true,

@@ -84,6 +84,7 @@ pub fn recorded(transfer: StockTransfer) -> Event {
 
 pub fn worksheet_line() -> Fact {
     let line = WorksheetLine {
+        substitutes: None,
         sheet: "a".to_owned(),
         id: "b".to_owned(),
         item: "milk".into(),

@@ -1,11 +1,11 @@
-//! Routes for stock levels, transfers, allocation and the photos of items.
+//! Routes for stock levels, transfers, allocation, purchase orders and the photos of items.
 
 use admin::Access;
 use axum::Json;
 use axum::extract::{Path, Query};
 use axum::routing::post;
-use hq::{AllocationRequest, Paged, page_limit};
-use model::{StockDayTotals, StockInStore, StockTransfer};
+use hq::{AllocationRequest, Paged, PurchaseOrderRequest, page_limit};
+use model::{PurchaseOrder, StockDayTotals, StockInStore, StockTransfer};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use wire::HqStockResponse;
@@ -14,6 +14,9 @@ use super::{
     Caller, Cbor, CborResult, JsonResult, PageQuery, Routes, SignedRequest, decode_cbor, now_ms,
     parse_id,
 };
+
+/// An order can have a thousand lines.
+const ORDERS_PER_PAGE_MAX: usize = 50;
 
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/stock", post(exchange));
@@ -35,6 +38,18 @@ pub(crate) fn routes(routes: &mut Routes) {
         Access::STOCK,
         "List the transfers that are requested or in transit.",
         transfers,
+    );
+    routes.get(
+        "/v1/stores/{store}/purchase-orders",
+        Access::BOOKS,
+        "List a store's purchase orders, with what has arrived for each.",
+        purchase_orders,
+    );
+    routes.post(
+        "/v1/stores/{store}/purchase-orders",
+        Access::ORDERING,
+        "Place a purchase order for a store, which then receives its deliveries.",
+        place_order,
     );
     routes.post(
         "/v1/allocations",
@@ -102,6 +117,37 @@ async fn transfers(
         .hq
         .stock_transfers(caller.actor, query.all, query.after, limit);
     Ok(Json(page.await?))
+}
+
+async fn purchase_orders(
+    caller: Caller,
+    Path(store): Path<String>,
+    Query(page): Query<PageQuery>,
+) -> JsonResult<Paged<PurchaseOrder>> {
+    let store = parse_id(&store)?;
+    caller.require_store(store).await?;
+    let limit = page_limit(page.limit).min(ORDERS_PER_PAGE_MAX);
+    Ok(Json(
+        caller
+            .hq
+            .purchase_orders(store, page.after.unwrap_or_default(), limit)
+            .await?,
+    ))
+}
+
+async fn place_order(
+    caller: Caller,
+    Path(store): Path<String>,
+    Json(request): Json<PurchaseOrderRequest>,
+) -> JsonResult<PurchaseOrder> {
+    let store = parse_id(&store)?;
+    caller.require_store(store).await?;
+    Ok(Json(
+        caller
+            .hq
+            .place_purchase_order(store, request, &caller.actor, now_ms())
+            .await?,
+    ))
 }
 
 async fn allocate(

@@ -225,6 +225,7 @@ async fn add_data(office: &TestHq) {
         let _: Value = operator.put(&path, &body).await.unwrap();
 
         let level = HqStockLevel {
+            demand: Default::default(),
             item: "milk".into(),
             unit: Unit::Each,
             stock: StockValue {

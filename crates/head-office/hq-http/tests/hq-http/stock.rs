@@ -132,6 +132,7 @@ async fn a_warehouse_is_divided_by_days_of_supply_and_only_once() {
     let office = TestHq::open().await;
     for (store, (units, daily)) in STORES.into_iter().zip([(70, 0), (20, 10), (0, 5)]) {
         let levels = vec![HqStockLevel {
+            demand: Default::default(),
             item: "milk".into(),
             unit: Unit::Each,
             stock: StockValue {
@@ -268,6 +269,7 @@ async fn rollups_follow_reports_moves_and_revocations() {
         (2, -2, None),
     ] {
         let levels = (0..20).map(|item| HqStockLevel {
+            demand: Default::default(),
             item: catalog::ItemId(item.to_string()),
             unit: Unit::Each,
             stock: StockValue {

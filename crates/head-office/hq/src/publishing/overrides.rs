@@ -25,7 +25,14 @@ const TERMS: [&str; 7] = ItemValue::fields([
     "attributes",
 ]);
 /// The fields of an item that decide nothing at a register. Any other that a store loses raises a question.
-const HARMLESS_FIELDS: [&str; 3] = ItemValue::fields(["description", "net_quantity", "min_stock"]);
+const HARMLESS_FIELDS: [&str; 6] = ItemValue::fields([
+    "description",
+    "net_quantity",
+    "min_stock",
+    "supplier",
+    "supplier_code",
+    "case_size",
+]);
 /// The number of the stores' own records that are examined. Any others get one general question.
 const EXAMINED_MAX: usize = 5000;
 /// The number of kinds of replaced values that get a question of their own.

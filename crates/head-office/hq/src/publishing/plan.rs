@@ -192,7 +192,7 @@ fn drop_blank_terms(
     before: Option<&Record>,
     earlier: &[&ScopedWrite],
 ) -> bool {
-    const TERMS: [&str; 11] = ItemValue::fields([
+    const TERMS: [&str; 14] = ItemValue::fields([
         "age_min",
         "deposit",
         "ebt_eligible",
@@ -201,6 +201,9 @@ fn drop_blank_terms(
         "floor",
         "tare",
         "min_stock",
+        "supplier",
+        "supplier_code",
+        "case_size",
         "ask_serial",
         "by_lot",
         "not_returnable",

@@ -13,11 +13,11 @@ use model::{BusinessDay, StockDayTotals};
 use recording::DAY_MS;
 use sync::{HqLink, TopicWatch, UploaderHandle};
 use wire::{
-    HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockLevel, HqStockReport, HqStockRequest,
-    HqStockResponse, HqTopic,
+    HQ_STOCK_ORDERS_MAX, HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockLevel, HqStockReport,
+    HqStockRequest, HqStockResponse, HqTopic,
 };
 
-use super::merging;
+use super::{merging, orders};
 use crate::register::handle::RegisterHandle;
 use crate::shared::{Core, next_entry};
 
@@ -79,7 +79,10 @@ pub(crate) async fn refresh_stores(register: &RegisterHandle, link: &dyn HqLink)
 /// The rows that head office has acknowledged.
 #[derive(Default)]
 struct Reported {
-    levels: BTreeMap<ItemId, (model::StockValue, i64)>,
+    levels: BTreeMap<ItemId, (model::StockValue, i64, model::RecentDemand)>,
+    /// The digest of each order, and the revision at which all were compared.
+    orders: BTreeMap<String, u64>,
+    orders_revision: Option<u64>,
     days: BTreeMap<BusinessDay, StockDayTotals>,
     /// The digest of each transfer.
     transfers: BTreeMap<String, u64>,
@@ -103,7 +106,9 @@ impl Reporter {
     /// Sends a report and journals the news in the response. Returns `None` if the round has to start over.
     async fn send(&mut self, mut report: HqStockReport) -> Option<()> {
         let core = &self.register.sources.core;
-        let has_rows = report.levels.len() + report.days.len() + report.transfers.len() > 0;
+        let has_rows =
+            report.levels.len() + report.days.len() + report.transfers.len() + report.orders.len()
+                > 0;
         let accepted = self.tokens;
         let is_first = self.tokens[0] == 0;
 
@@ -134,6 +139,14 @@ impl Reporter {
         let stores = BTreeMap::new();
         journal(&self.register, StockNews { stores, transfers }).await?;
 
+        // As with a transfer, reporting an order tells head office that it has arrived.
+        for order in response.orders.iter().take(HQ_STOCK_ORDERS_MAX) {
+            let facts = read(core, |store| orders::facts_for(store, order))?;
+            if !facts.is_empty() {
+                self.register.append_and_flush(facts).await.ok()?;
+            }
+        }
+
         if !is_first && !accepted.contains(&response.previous_token) {
             self.reported = Reported::default();
             self.tokens[0] = 0;
@@ -145,13 +158,23 @@ impl Reporter {
         for level in report.levels {
             reported
                 .levels
-                .insert(level.item, (level.stock, level.daily_milli));
+                .insert(level.item, (level.stock, level.daily_milli, level.demand));
         }
         reported.days.extend(report.days);
         for transfer in report.transfers {
             reported
                 .transfers
-                .insert(transfer.number.clone(), ledger::transfer_digest(&transfer));
+                .insert(transfer.number.clone(), ledger::row_digest(&transfer));
+        }
+        for order in report.orders {
+            reported
+                .orders
+                .insert(order.id.clone(), ledger::row_digest(&order));
+        }
+        for order in response.orders {
+            reported.orders.remove(&order.id);
+            reported.orders_revision = None;
+            reported.state = None;
         }
         for number in announced {
             reported.transfers.remove(&number);
@@ -166,6 +189,7 @@ impl Reporter {
         let mut pages = 0;
         let mut levels = Vec::new();
         let now_ms = core.clock.wall_ms();
+        let today = model::LocalTime::utc(now_ms).business_day();
 
         loop {
             let mut merged = Vec::new();
@@ -173,7 +197,8 @@ impl Reporter {
                 let page = store.stock_after(after.as_ref(), HQ_STOCK_ROWS_MAX / 2)?;
                 for (item, level) in page.iter().filter(|(_, level)| level.milli.is_some()) {
                     let daily_milli = level.daily_sales_milli(now_ms);
-                    if self.reported.levels.get(item) != Some(&(level.stock, daily_milli)) {
+                    let demand = level.demand(today);
+                    if self.reported.levels.get(item) != Some(&(level.stock, daily_milli, demand)) {
                         let known = store.item(item);
                         if level.stock.milli != 0
                             && known.as_ref().is_some_and(|it| it.replacement().is_some())
@@ -186,6 +211,7 @@ impl Reporter {
                             unit: item.sold_by,
                             stock: level.stock,
                             daily_milli,
+                            demand,
                         }));
                     }
                 }
@@ -252,6 +278,27 @@ impl Reporter {
         Some(())
     }
 
+    async fn report_orders(&mut self, core: &Core) -> Option<()> {
+        let revision = Some(read(core, |store| store.orders_revision())?);
+        if self.reported.orders_revision == revision {
+            return Some(());
+        }
+
+        self.reported.orders_revision = revision;
+        let (sheets, listed) = read(core, orders::reportable)?;
+        for sheet in &listed {
+            let order = read(core, |store| store.described_order(sheet, &sheets))??;
+            if self.reported.orders.get(&order.id) != Some(&ledger::row_digest(&order)) {
+                self.send(HqStockReport {
+                    orders: vec![order],
+                    ..HqStockReport::default()
+                })
+                .await?;
+            }
+        }
+        Some(())
+    }
+
     /// Reports all changes and fetches any news. Returns the number of pages of items that it read.
     async fn round(&mut self, core: &Core) -> Option<u32> {
         if self.merged != Some(read(core, |store| Ok(store.version()))?)
@@ -273,6 +320,7 @@ impl Reporter {
             // Levels go first. An allocation in between then counts a shipment twice as gone, not as there.
             pages = self.report_levels(core).await?;
             self.report_documents(core).await?;
+            self.report_orders(core).await?;
         }
         if core.clock.monotonic_time() >= self.confirm_at {
             self.send(HqStockReport {
@@ -331,6 +379,7 @@ pub async fn run(register: RegisterHandle, link: Arc<dyn HqLink>, uploader: Uplo
         let tokens = reporter.tokens;
         let Some(pages) = reporter.round(&core).await else {
             reporter.reported.state = None;
+            reporter.reported.orders_revision = None;
             reporter.confirm_at = now;
             clock.sleep(CONFIRM_DELAY).await;
             continue;

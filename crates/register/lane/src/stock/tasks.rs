@@ -1,15 +1,16 @@
 //! Stock work from the back office. It is journaled in the name of the browser's employee, and needs neither
 //! the register nor a quorum.
 
+mod orders;
 mod worksheets;
 
-use admin::Permit;
+use admin::{Access, Permit};
 use api::{LaneProblem, StockTaskReply};
 use catalog::{Permission, RecordId, Role};
 use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq};
 use model::{
     EnteredStockLine, Event, LocalTime, Refusal, StockCorrection, StockEvent, StockOperation,
-    StockStamp, StockTask, StockTaskLine, format_milli,
+    StockStamp, StockTask, StockTaskLine, WorksheetKind, format_milli,
 };
 use sale::{Context, OfficeClerk};
 
@@ -25,6 +26,7 @@ const BATCH_BYTES: usize = 1024 * 1024;
 
 struct StockDesk<'a> {
     store: &'a Store,
+    peripherals: &'a peripherals::Peripherals,
     caller: &'a OfficeCaller,
     now: LocalTime,
 }
@@ -40,9 +42,10 @@ pub(super) async fn perform(
     match &task {
         // Movements are undone once, whoever asks.
         StockTask::Undo { lane, first, .. } => caller.form = format!("undo/{lane}/{first}"),
-        StockTask::Start { .. } | StockTask::Fill { .. } => {
-            repeated = StockTaskReply::Started(caller.form.clone())
-        }
+        StockTask::Start { .. }
+        | StockTask::Fill { .. }
+        | StockTask::Order { .. }
+        | StockTask::Receive { .. } => repeated = StockTaskReply::Started(caller.form.clone()),
         _ => {}
     }
     let caller = &caller;
@@ -50,6 +53,7 @@ pub(super) async fn perform(
         let now = stock.store.with_context(|_, context| context.now)?;
         StockDesk {
             store: &stock.store,
+            peripherals: &stock.peripherals,
             caller,
             now,
         }
@@ -77,8 +81,18 @@ impl StockDesk<'_> {
                     .await?;
                 Ok(StockTaskReply::Done(Some(undo)))
             }
-            StockTask::Start { kind, name } => self.start(kind, &name, Vec::new()).await,
-            StockTask::Fill { kind, name, lines } => self.start(kind, &name, lines).await,
+            StockTask::Start { kind, name } => {
+                self.start(self.new_sheet(kind, &name)?, Vec::new()).await
+            }
+            StockTask::Fill { kind, name, lines } => {
+                self.start(self.new_sheet(kind, &name)?, lines).await
+            }
+            StockTask::Order { supplier, lines } => self.start_order(&supplier, lines).await,
+            StockTask::SetOrderStage { sheet, stage } => self.set_order_stage(&sheet, stage).await,
+            StockTask::EmailOrder(sheet) => self.email_order(&sheet).await,
+            StockTask::Receive { order } => self.start_delivery(&order).await,
+            StockTask::SetInvoice { sheet, invoice } => self.record_invoice(sheet, invoice).await,
+            StockTask::Set { sheet, lines } => self.set_lines(&sheet, lines).await,
             StockTask::Add {
                 sheet,
                 line,
@@ -106,6 +120,16 @@ impl StockDesk<'_> {
     fn require(&self, permission: Permission) -> Answer<()> {
         self.store
             .check_permit(&self.caller.actor, Permit::Selling(permission))
+    }
+
+    /// Checks that the caller may work on such a worksheet.
+    fn require_for(&self, kind: &WorksheetKind) -> Answer<()> {
+        if *kind == WorksheetKind::Order {
+            return self
+                .store
+                .check_permit(&self.caller.actor, Access::ORDERING.0);
+        }
+        self.require(kind.permission())
     }
 
     fn refuse_card_data(&self, text: &str) -> Answer<()> {
@@ -333,7 +357,7 @@ impl StockDesk<'_> {
         let reopened = if is_whole {
             self.reopen(lane, last)?
         } else {
-            None
+            Vec::new()
         };
 
         let mut facts = Vec::from_iter(undone.into_iter().flatten().map(event_fact));

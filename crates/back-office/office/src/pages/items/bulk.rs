@@ -13,11 +13,12 @@ use super::price::{self, UnitMargin};
 use super::{department_options, read_option, tax_options};
 use crate::form::{self, field};
 use crate::pages::promotions;
+use crate::pages::stock::suppliers;
 use crate::table::{DataCell, DataTable};
 use crate::widgets::Tint;
 use crate::{Cx, OfficeResult, PageReply, PageResult, Permit, SiteRecords, t};
 
-const ACTIONS: [(&str, &str); 11] = [
+const ACTIONS: [(&str, &str); 12] = [
     ("percent-up", "items-bulk-percent-up"),
     ("percent-down", "items-bulk-percent-down"),
     ("price-up", "items-bulk-price-up"),
@@ -27,6 +28,7 @@ const ACTIONS: [(&str, &str); 11] = [
     ("set-minimum", "items-bulk-minimum"),
     ("department", "items-bulk-department"),
     ("tax", "items-bulk-tax"),
+    ("supplier", "items-bulk-supplier"),
     ("archive", "items-archive"),
     ("restore", "items-restore"),
 ];
@@ -47,6 +49,7 @@ enum BulkChange {
     MinStock(i64),
     Department(String),
     Tax(String),
+    Supplier(String),
     Archived(bool),
 }
 
@@ -86,6 +89,9 @@ impl BulkChange {
                 BulkChange::Department(read_option(cx, "to", &department_options(records))?)
             }
             "tax" => BulkChange::Tax(read_option(cx, "tax", &tax_options(cx, records, None))?),
+            "supplier" => {
+                BulkChange::Supplier(read_option(cx, "supplier", &suppliers::options(records))?)
+            }
             "archive" => BulkChange::Archived(true),
             "restore" => BulkChange::Archived(false),
             _ => return None,
@@ -123,6 +129,7 @@ impl BulkChange {
             BulkChange::MinStock(milli) => item.selling.min_stock_milli = Some(*milli),
             BulkChange::Department(id) => item.department.0.clone_from(id),
             BulkChange::Tax(id) => item.tax.0.clone_from(id),
+            BulkChange::Supplier(name) => item.selling.supplier = Some(name.clone()),
             BulkChange::Archived(archived) => item.archived = *archived,
         }
         Some(item)
@@ -131,6 +138,9 @@ impl BulkChange {
     fn cell(&self, cx: &Cx, records: &SiteRecords, item: &Item) -> DataCell {
         match self {
             BulkChange::Price { .. } => DataCell::money(cx, item.price),
+            BulkChange::Supplier(_) => {
+                DataCell::text(item.selling.supplier.as_deref().unwrap_or_default())
+            }
             BulkChange::MinStock(_) => {
                 DataCell::text(cx.level_of(item, item.selling.min_stock_milli))
             }
@@ -475,6 +485,7 @@ fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Markup {
             .for-value { (input("value", "items-value").decimal()) }
             .for-ending { (input("ending", "items-ending").select(endings)) }
             .for-department { (input("to", "items-department").select(department_options(records))) }
+            .for-supplier { (input("supplier", "items-supplier").select(suppliers::options(records))) }
             .for-tax { (input("tax", "items-tax").select(tax_options(cx, records, None))) }
             (price::start_fields(cx))
             .for-sale { (field(cx, "until", "items-bulk-until").date(cx.param("until"))) }

@@ -13,6 +13,7 @@ use money::Unit;
 
 use super::{requested, view_url};
 use crate::form::{self, field};
+use crate::pages::stock::suppliers;
 use crate::{Cx, OfficeError, OfficeResult, PageResult, Permit, SiteRecords, t};
 
 const UNITS: [Unit; 6] = [
@@ -113,6 +114,11 @@ fn texts(cx: &Cx, item: &Item) -> OfficeResult<BTreeMap<&'static str, String>> {
         None
     };
     let min_stock = options.min_stock_milli.map(|milli| milli as f64 / 1000.0);
+    let records = cx.records()?;
+    let supplier = options
+        .supplier
+        .as_ref()
+        .and_then(|name| suppliers::listed_name(&records, name));
     let mut attributes = item
         .selling
         .attributes
@@ -149,6 +155,12 @@ fn texts(cx: &Cx, item: &Item) -> OfficeResult<BTreeMap<&'static str, String>> {
         ),
         ("codes", item.codes.iter().map(code_text).join("\n")),
         ("min_stock", decimal(cx, min_stock)),
+        ("supplier", supplier.unwrap_or_default()),
+        (
+            "supplier_code",
+            options.supplier_code.clone().unwrap_or_default(),
+        ),
+        ("case_size", decimal(cx, options.case_size)),
         ("brand", item.brand.clone().unwrap_or_default()),
         ("age", decimal(cx, item.age_min)),
         ("deposit", decimal(cx, item.deposit)),
@@ -203,6 +215,11 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         }
         (input("codes", "items-codes").lines(2).hint("items-codes-hint"))
         (input("min_stock", "items-min-stock").decimal().hint("items-min-stock-hint"))
+        .cols {
+            (input("supplier", "items-supplier").select(suppliers::options(&records)))
+            (input("supplier_code", "items-supplier-code"))
+            (input("case_size", "items-case-size").integer())
+        }
         details open[cx.has_errors()] {
             summary { (t!(cx, "items-more-options")) }
             .stack {
@@ -263,6 +280,9 @@ fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
         add_codes: added.map(ToString::to_string).collect(),
         remove_codes: removed.cloned().collect(),
         min_stock: text("min_stock").map(|it| i18n::parse_decimal(&it).unwrap_or(it)),
+        supplier: text("supplier"),
+        supplier_code: text("supplier_code"),
+        case_size: text("case_size"),
         brand: text("brand"),
         cost: amount("cost"),
         deposit: amount("deposit"),

@@ -39,18 +39,24 @@ struct Purpose {
     fields: &'static str,
 }
 
-const PURPOSES: [Purpose; 8] = [
+const PURPOSES: [Purpose; 9] = [
     Purpose {
         kind: ImportKind::Items,
         label: "nav-items",
         about: "import-about-items",
-        fields: "item_id description option gtin price sold_by cost stock min_stock department tax brand age_min ebt_eligible deposit",
+        fields: "item_id description option gtin price sold_by cost stock min_stock supplier supplier_code case_size department tax brand age_min ebt_eligible deposit",
     },
     Purpose {
         kind: ImportKind::Prices,
         label: "import-prices",
         about: "import-about-prices",
         fields: "item_id gtin description price cost",
+    },
+    Purpose {
+        kind: ImportKind::SupplierPrices,
+        label: "import-supplier-prices",
+        about: "import-about-supplier-prices",
+        fields: "item_id gtin description cost case_size discount",
     },
     Purpose {
         kind: ImportKind::Count,
@@ -338,7 +344,9 @@ impl Upload {
         }
 
         let taxes = known.records.taxes.values().cloned().collect();
-        let mut import = open(cx, &csv, purpose.kind).with_taxes(taxes);
+        let mut import = open(cx, &csv, purpose.kind)
+            .with_taxes(taxes)
+            .with_supplier(cx.given("supplier"));
         if !cx.is_one_store() {
             import = import.for_several_stores();
         }
@@ -351,7 +359,10 @@ impl Upload {
         writes.extend(repeated);
 
         // For several stores, the known cost is only their mean. An export repeats that, but a price list means it.
-        let repeats_costs = purpose.kind == ImportKind::Prices && !cx.is_one_store();
+        let repeats_costs = matches!(
+            purpose.kind,
+            ImportKind::Prices | ImportKind::SupplierPrices
+        ) && !cx.is_one_store();
         writes.retain(|write| match write.as_whole() {
             // A count goes through its worksheet.
             Some(Record::Stock { .. }) if purpose.kind == ImportKind::Count => false,
@@ -452,6 +463,9 @@ impl Upload {
             Some(HeaderFault::MayBeTax(column)) => t!(cx, "import-may-be-tax", column = column),
             Some(HeaderFault::Unreadable(_)) => t!(cx, "import-unreadable"),
             Some(_) => t!(cx, "import-not-understood"),
+            None if self.purpose.kind == ImportKind::SupplierPrices && !cx.has("supplier") => {
+                t!(cx, "import-choose-supplier")
+            }
             None if self.is_too_large => t!(cx, "items-import-too-large"),
             None if !self.plan.writes.is_empty() => t!(cx, "items-import-dated"),
             None if self.has_opening_stock() && may_repeat => t!(cx, "items-import-no-counts"),
@@ -520,6 +534,7 @@ impl Upload {
             lot: line.lot,
             milli: line.milli,
             cost: line.cost,
+            substitutes: None,
         });
 
         stock::fill_worksheet(cx, kind, name, lines.collect())
@@ -567,7 +582,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         return Ok(PageReply::html(shown));
     }
 
-    let url = cx.here(&[("purpose", "")]);
+    let url = cx.here(&[("purpose", ""), ("supplier", "")]);
+    let suppliers = stock::suppliers::options(&records);
     let purposes = offered.map(|it| (it.kind.name().to_owned(), t!(cx, it.label)));
     let body = html! {
         form.stack.item-import method="post" action=(url) enctype="multipart/form-data" novalidate
@@ -576,6 +592,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             .card.pad.stack {
                 (field(cx, "purpose", "import-purpose").choice(purposes.collect()).value(cx.param("purpose")))
                 (field(cx, "file", "items-import-file").kind("file").hint("items-import-hint"))
+                @if suppliers.len() > 1 { (field(cx, "supplier", "import-supplier").select(suppliers).value(cx.param("supplier"))) }
                 (price::start_fields(cx))
                 p.soft.working role="status" { (t!(cx, "items-import-working")) }
             }

@@ -113,6 +113,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         Grid::Delivery | Grid::Count => "variants-to-worksheet",
         _ => "form-save",
     };
+    let mut sheets = cx.options(&[("", "variants-new-delivery")]);
+    if product.grid == Grid::Delivery {
+        sheets.extend(stock::open_supplier_sheets(cx, &records)?);
+    }
     let offered = GRIDS
         .into_iter()
         .filter(|(grid, ..)| grid.is_offered(cx, &records));
@@ -128,6 +132,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             (form::post_here(cx, html! {
                 (cx.hint(product.hint))
                 (cells)
+                @if sheets.len() > 1 { (field(cx, "sheet", "variants-sheet").select(sheets)) }
                 (form::buttons(cx, button, &view_url(cx, first)))
             }))
         }
@@ -343,12 +348,7 @@ fn fill_worksheet(cx: &Cx, product: &Product<'_>) -> PageResult {
 
         let known = stock.of(&item.id).known();
         questions.extend(admin::review_stock(item, &operation, milli, None, known));
-        lines.push(StockTaskLine {
-            item: item.id.clone(),
-            lot: None,
-            milli,
-            cost: None,
-        });
+        lines.push(StockTaskLine::new(item.id.clone(), milli, None));
     }
 
     if lines.is_empty() && !cx.has_errors() {

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use model::{StockCorrection, StockMovement, StockOperation, StockTask, format_milli};
 use money::Unit;
 
+use super::entry::{is_edited, tracked_field};
 use super::{cost_text, entry, item_name, read_ledger, sheets};
 use crate::form::{self, field};
 use crate::{Cx, OfficeError, OfficeResult, PageResult, SiteRecords, t, table};
@@ -36,19 +37,6 @@ fn name(kind: &str, movement: &StockMovement) -> String {
     )
 }
 
-/// Renders a field with its value as it was shown, so that saving leaves other people's corrections alone.
-fn tracked_field(cx: &Cx, name: &str, label: &'static str, value: String) -> Markup {
-    let was = format!("was-{name}");
-    html! {
-        (form::hidden(&was, cx.posted(&was).unwrap_or(&value)))
-        (field(cx, name, label).decimal().value(value))
-    }
-}
-
-fn is_edited(cx: &Cx, name: &str) -> bool {
-    cx.posted(name).is_some() && cx.param(name) != cx.param(&format!("was-{name}"))
-}
-
 fn line_fields(cx: &Cx, records: &SiteRecords, movement: &StockMovement) -> Markup {
     let quantity = cx
         .locale
@@ -61,8 +49,8 @@ fn line_fields(cx: &Cx, records: &SiteRecords, movement: &StockMovement) -> Mark
         fieldset {
             legend { (item_name(records, &movement.item)) @if let Some(lot) = &movement.lot { " (" (lot) ")" } }
             .pair {
-                (tracked_field(cx, &name("quantity", movement), "stock-quantity", quantity))
-                @if has_cost(movement) { (tracked_field(cx, &name("cost", movement), "stock-unit-cost", cost)) }
+                (tracked_field(cx, &name("quantity", movement), t!(cx, "stock-quantity"), quantity, String::new()))
+                @if has_cost(movement) { (tracked_field(cx, &name("cost", movement), t!(cx, "stock-unit-cost"), cost, String::new())) }
             }
         }
     }
@@ -81,6 +69,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let fields = html! {
         p { (t!(cx, "stock-correct-hint")) }
         @for movement in shown { (line_fields(cx, &records, movement)) }
+        @if all.len() > 1 { (field(cx, "void", "stock-correct-void").checkbox(false)) }
         (form::hidden("was-day", cx.posted("was-day").unwrap_or(&day.to_string())))
         (field(cx, "day", "stock-day").date(day))
         (form::buttons(cx, "stock-correct-save", &back(cx)))
@@ -117,6 +106,9 @@ fn read(
         new.milli = cx
             .read_quantity(&quantity, item.map_or(Unit::Each, |it| it.sold_by))?
             .milli();
+    }
+    if cx.has("void") {
+        new.milli = 0;
     }
     if is_edited(cx, &cost) {
         new.cost = cx.if_given(&cost, entry::read_cost);

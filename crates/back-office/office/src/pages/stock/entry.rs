@@ -11,7 +11,7 @@ use crate::pages::scan::FoundCode;
 use crate::{Cx, OfficeResult, Permit, t};
 
 const LOT_CHARS_MAX: usize = 40;
-const CASE_UNITS_MAX: i64 = 10_000;
+
 const BACKDATED_DAYS_MAX: u16 = 365;
 
 /// The reasons for a write-off, as they are journaled, and their messages.
@@ -54,6 +54,11 @@ pub(crate) fn fields(
         |cost| t!(cx, "stock-cost-hint", cost = cost_text(cx, cost)),
     );
 
+    let mut case_hint = t!(cx, "stock-case-hint");
+    if let Some(size) = item.selling.case_size {
+        case_hint = format!("{} {case_hint}", t!(cx, "orders-case", size = size));
+    }
+
     let records = cx.records()?;
     let mut parts = item
         .selling
@@ -71,7 +76,7 @@ pub(crate) fn fields(
         @if is_delivery {
             details open[cx.has("case")] {
                 summary { (t!(cx, "stock-by-case")) }
-                (field(cx, "case", "stock-case-units").integer().hint("stock-case-hint"))
+                (field(cx, "case", "stock-case-units").integer().hint(case_hint))
             }
         }
     })
@@ -86,7 +91,9 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
     };
     let lot = cx.read_optional_text("lot", LOT_CHARS_MAX);
     let units = cx
-        .if_given("case", |cx, name| cx.read_integer(name, 1, CASE_UNITS_MAX))
+        .if_given("case", |cx, name| {
+            cx.read_integer(name, 1, catalog::Supplier::CASE_UNITS_MAX.into())
+        })
         .unwrap_or(1);
 
     let cost = cx.if_given("cost", read_cost);
@@ -96,8 +103,29 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
         lot,
         milli: quantity?.milli().saturating_mul(units),
         cost: cost.map(|cost| cost.mul_ratio(1, units.into())),
+        substitutes: cx.given("substitutes").map(catalog::ItemId),
     };
     (!cx.has_errors() && !cx.has(crate::form::DECLINED)).then_some(line)
+}
+
+/// Renders a number field with its value as it was shown, so that saving leaves other people's changes alone.
+pub(super) fn tracked_field(
+    cx: &Cx,
+    name: &str,
+    label: String,
+    value: String,
+    hint: String,
+) -> Markup {
+    let was = format!("was-{name}");
+    html! {
+        (field(cx, name, label).decimal().value(&value).hint(hint))
+        (crate::form::hidden(&was, cx.posted(&was).unwrap_or(&value)))
+    }
+}
+
+/// Returns whether someone has changed a [`tracked_field`].
+pub(super) fn is_edited(cx: &Cx, name: &str) -> bool {
+    cx.posted(name).is_some() && cx.param(name) != cx.param(&format!("was-{name}"))
 }
 
 pub(crate) fn read_cost(cx: &Cx, name: &str) -> Option<UnitCost> {

@@ -11,7 +11,7 @@ use model::{ShelfCount, StockOperation, StockTask, StockTaskLine, WorksheetKind}
 
 use super::{
     amount, amount_cell, confirm, cost_text, employee_name, entry, item_name, may, name_cell,
-    quantity_cell, read_ledger, sum,
+    orders, quantity_cell, read_ledger, sum,
 };
 use crate::form::{self, field};
 use crate::pages::scan::{self, FoundCode};
@@ -29,6 +29,7 @@ pub(super) fn title(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> String
     let (kind, part) = match &sheet.kind {
         WorksheetKind::Delivery => ("stock-delivery", None),
         WorksheetKind::SupplierReturn => ("stock-return", None),
+        WorksheetKind::Order => ("orders-draft-title", None),
         WorksheetKind::ShelfCount => ("stock-cause-count", None),
         WorksheetKind::FullCount(None) => {
             ("stock-cause-count", Some(t!(cx, "stock-all-departments")))
@@ -41,9 +42,21 @@ pub(super) fn title(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> String
         WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => ("stock-cause-out", None),
         WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. }) => ("stock-cause-in", None),
     };
-    let mut parts = vec![t!(cx, kind), part.unwrap_or_default(), sheet.name.clone()];
+    let mut parts = vec![
+        t!(cx, kind),
+        part.unwrap_or_default(),
+        sheet.supplier.clone(),
+        sheet.name.clone(),
+    ];
     parts.retain(|part| !part.is_empty());
     parts.join(" · ")
+}
+
+pub(super) fn may_open(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> bool {
+    match sheet.kind {
+        WorksheetKind::Order => cx.may(crate::Access::ORDERING),
+        _ => may(cx, records, sheet.kind.permission()),
+    }
 }
 
 /// Returns the worksheet that the parameter `id` names, and its lines, newest first.
@@ -56,7 +69,7 @@ pub(super) fn load(
         Ok((store.worksheet(id)?, store.worksheet_lines(id)?))
     })?;
     let sheet = sheet.ok_or(OfficeError::NotFound)?;
-    if !may(cx, records, sheet.kind.permission()) {
+    if !may_open(cx, records, &sheet) {
         return Err(OfficeError::Forbidden);
     }
     lines.retain(|line| !line.is_removed);
@@ -74,7 +87,9 @@ pub(super) fn load(
                 ..ShelfCount::default()
             },
             cost: movement.cost,
-            by: sheet.by.clone(),
+            substitutes: None,
+            // Posting has added costs that nobody typed.
+            by: "".into(),
             at,
             is_removed: false,
         }));
@@ -85,34 +100,37 @@ pub(super) fn load(
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let (sheet, lines) = load(cx, &records)?;
-    let found = scan::find(cx, &records);
+    if sheet
+        .order_stage()
+        .is_some_and(|stage| stage != model::OrderStage::Draft)
+    {
+        return cx.redirect(&orders::url(cx, &sheet.id));
+    }
 
+    let is_open = sheet.state == WorksheetState::Open;
+    let order = orders::order_of(cx, &sheet)?;
+    let found = scan::find(cx, &records);
     // Finishing now would drop the line that is being typed.
-    let can_finish = sheet.state == WorksheetState::Open && found.is_none();
+    let can_finish = is_open && found.is_none();
     let entry = match (sheet.state, found) {
-        (WorksheetState::Open, Some(found)) => line_form(cx, &records, &sheet, &lines, &found)?,
-        (WorksheetState::Open, None) => {
-            html! { (scan::scanner(cx, "id", true)) (scan::matches(cx, &records)) }
+        (WorksheetState::Open, Some(found)) => {
+            line_form(cx, &records, (&sheet, order.as_ref()), &lines, &found)?
         }
-        (WorksheetState::Posted, _) => html! {
-            (cx.notice(Tint::Good, "stock-sheet-posted"))
-            @if sheet.moved.is_some() && cx.may(Permit::Edit) {
-                .row { (cx.button(&cx.link_to("/stock/correct", &sheet.id), Icon::Pencil, "stock-correct")) }
+        (WorksheetState::Open, None) => {
+            html! {
+                (scan::scanner(cx, "id", true))
+                (scan::matches(cx, &records))
+                @if sheet.kind.has_costs() { (other_ways(cx, &sheet, !lines.is_empty())) }
+                @if let Some(order) = &order { (orders::comparison(cx, &records, order, &sheet, &lines)) }
             }
-        },
+        }
+        (WorksheetState::Posted | WorksheetState::Closed, _) => posted(cx, &sheet)?,
         (WorksheetState::Discarded, _) => cx.notice(Tint::Info, "stock-sheet-discarded"),
     };
 
-    // A delivered line without a cost will be received at the item's current one.
     let mut lines = lines;
-    if sheet.kind == WorksheetKind::Delivery
-        && sheet.state == WorksheetState::Open
-        && cx.may(Permit::Costs)
-    {
-        let stock = cx.stock()?;
-        for line in &mut lines {
-            line.cost = line.cost.or(stock.of(&line.item).cost);
-        }
+    if is_open && cx.may(Permit::Costs) {
+        read_ledger(cx, |store| store.fill_in_costs(&sheet, &mut lines))?;
     }
 
     let total = sum(lines
@@ -133,11 +151,35 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     cx.page(title(cx, &records, &sheet), body)
 }
 
-fn has_costs(kind: &WorksheetKind) -> bool {
-    matches!(
-        kind,
-        WorksheetKind::Delivery | WorksheetKind::SupplierReturn
-    )
+/// Links to the ways of entering many lines at once.
+fn other_ways(cx: &Cx, sheet: &Worksheet, has_lines: bool) -> Markup {
+    let file = cx.url(
+        "/items/import",
+        &[
+            ("purpose", "delivery"),
+            ("sheet", &sheet.id),
+            ("supplier", &sheet.supplier),
+        ],
+    );
+    html! {
+        .row.wrap {
+            @if has_lines || sheet.order.is_some() { (cx.button(&cx.link_to("/stock/grid", &sheet.id), Icon::Grid3x3, "stock-grid")) }
+            @if cx.may(Permit::Catalog) { (cx.button(&file, Icon::Upload, "import-from-file")) }
+        }
+    }
+}
+
+/// Renders what can still be done with a posted worksheet.
+fn posted(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
+    let is_correctable = sheet.moved.is_some() && cx.may(Permit::Edit);
+    Ok(html! {
+        (cx.notice(Tint::Good, "stock-sheet-posted"))
+        .row.wrap {
+            @if is_correctable { (cx.button(&cx.link_to("/stock/correct", &sheet.id), Icon::Pencil, "stock-correct")) }
+            @if let Some(order) = &sheet.order { (cx.button(&orders::url(cx, order), Icon::FileText, "orders-order")) }
+        }
+        @if is_correctable { (orders::invoice_form(cx, sheet)?) }
+    })
 }
 
 /// People may always check the costs that they typed themselves.
@@ -152,7 +194,7 @@ fn visible_cost(cx: &Cx, line: &WorksheetLine) -> Option<money::UnitCost> {
 fn line_form(
     cx: &Cx,
     records: &SiteRecords,
-    sheet: &Worksheet,
+    (sheet, order): (&Worksheet, Option<&model::PurchaseOrder>),
     lines: &[WorksheetLine],
     found: &FoundCode,
 ) -> OfficeResult<Markup> {
@@ -175,8 +217,30 @@ fn line_form(
         "add"
     };
 
+    let ordered = order.map(|it| {
+        it.line(&found.item.id)
+            .filter(|line| line.ordered_milli > 0)
+    });
+    let due = order
+        .iter()
+        .flat_map(|it| it.ordered_lines())
+        .filter(|line| line.outstanding_milli() > 0);
+    let mut replaceable = cx.options(&[("", "orders-extra")]);
+    replaceable.extend(due.map(|line| {
+        (
+            line.item.0.clone(),
+            item_name(records, &line.item).to_owned(),
+        )
+    }));
+    let replaced = earlier
+        .iter()
+        .find_map(|line| line.substitutes.clone())
+        .map(|id| id.0);
+
     let fields = html! {
-        (entry::fields(cx, found, label, has_costs(&sheet.kind))?)
+        @if let Some(Some(line)) = ordered { p { (t!(cx, "orders-due", quantity = cx.quantity_of(&found.item, line.outstanding_milli()))) } }
+        (entry::fields(cx, found, label, sheet.kind.has_costs())?)
+        @if let Some(None) = ordered { (field(cx, "substitutes", "orders-substitutes").select(replaceable).value(replaced.unwrap_or_default())) }
         @if sheet.kind.is_count() { small { (t!(cx, "stock-count-everywhere")) } }
         @if !earlier.is_empty() {
             (field(cx, "mode", t!(cx, "stock-already-listed", quantity = cx.quantity_of(&found.item, entered))).choice(modes).value(mode))
@@ -198,6 +262,7 @@ fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
         WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => None,
         WorksheetKind::Delivery => Some("stock-post-delivery"),
         WorksheetKind::SupplierReturn => Some("stock-post-return"),
+        WorksheetKind::Order => Some("orders-place"),
         WorksheetKind::Transfer(Request { .. }) => Some("stock-send-request"),
         WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => Some("stock-ship"),
     };
@@ -206,7 +271,7 @@ fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
         .row.wrap {
             @if let Some(label) = label {
                 (form::post(&link("/stock/post"), html! {
-                    @if has_costs(&sheet.kind) { (field(cx, "day", "stock-moved-on").date(day)) }
+                    @if sheet.kind.supplier_operation(None).is_some() { (field(cx, "day", "stock-moved-on").date(day)) }
                     button.btn.go { (t!(cx, label)) }
                 }))
             } @else if sheet.kind.is_count() && cx.may(Permit::Manage) && !is_empty {
@@ -228,7 +293,7 @@ fn table<'a>(
     lines: &[WorksheetLine],
 ) -> DataTable<'a> {
     let is_open = sheet.state == WorksheetState::Open;
-    let is_delivery = has_costs(&sheet.kind);
+    let is_delivery = sheet.kind.has_costs();
 
     let mut table = DataTable::new(cx, "lines", title(cx, records, sheet))
         .paged()
@@ -292,7 +357,7 @@ pub(super) fn add(cx: &Cx) -> PageResult {
     // A count is blind, and is reviewed as a whole. A shipment is a delivery in reverse, and no loss.
     let (sheet, earlier) = load(cx, &*cx.records()?)?;
     match sheet.kind {
-        WorksheetKind::Delivery => entry::review(
+        WorksheetKind::Delivery | WorksheetKind::Order => entry::review(
             cx,
             &item,
             &StockOperation::Receive { reference: None },
@@ -377,8 +442,11 @@ fn review_posting(
     sheet: &Worksheet,
     day: Option<model::BusinessDay>,
 ) -> OfficeResult<()> {
-    let moves_stock =
-        !sheet.kind.is_count() && !matches!(sheet.kind, WorksheetKind::Transfer(Request { .. }));
+    let moves_stock = !sheet.kind.is_count()
+        && !matches!(
+            sheet.kind,
+            WorksheetKind::Order | WorksheetKind::Transfer(Request { .. })
+        );
     if !moves_stock || sheet.state != WorksheetState::Open || cx.is_confirmed() {
         return Ok(());
     }
@@ -408,7 +476,16 @@ fn review_posting(
         });
     }
 
-    let questions = Vec::from_iter(received.into_iter().chain(counted).map(admin::Question));
+    let mut notes = Vec::from_iter(received.into_iter().chain(counted));
+    if let Some(order) = orders::order_of(cx, sheet)? {
+        notes.extend(orders::review_delivery(
+            records,
+            &order,
+            &load(cx, records)?.1,
+        ));
+    }
+
+    let questions = Vec::from_iter(notes.into_iter().map(admin::Question));
     if questions.is_empty() {
         Ok(())
     } else {
@@ -427,13 +504,20 @@ pub(super) fn post(cx: &Cx) -> PageResult {
         return page(cx);
     }
     review_posting(cx, &records, &sheet, day)?;
+    let next = url(cx, &sheet.id);
     let done = cx.perform(StockTask::Post {
-        sheet: sheet.id,
+        sheet: sheet.id.clone(),
         zeroes_uncounted: cx.has("zero"),
         day,
     })?;
     match sheet.kind {
         WorksheetKind::Transfer(_) => cx.done("/stock/transfers", "stock-transfer-saved"),
+        WorksheetKind::Order => {
+            confirm(cx, &orders::url(cx, &sheet.id), "orders-now-placed", &done)
+        }
+        WorksheetKind::Delivery | WorksheetKind::SupplierReturn => {
+            confirm(cx, &next, "stock-updated", &done)
+        }
         _ => confirm(cx, "/stock", "stock-updated", &done),
     }
 }

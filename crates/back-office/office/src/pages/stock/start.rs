@@ -24,7 +24,7 @@ pub(super) fn all_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Vec<Wor
         return Ok(Vec::new());
     }
     let mut sheets = read_ledger(cx, |store| store.worksheets())?;
-    sheets.retain(|sheet| may(cx, records, sheet.kind.permission()));
+    sheets.retain(|sheet| sheets::may_open(cx, records, sheet));
     sheets.sort_by_key(|sheet| Reverse(sheet.at.unix_ms));
     Ok(sheets)
 }
@@ -56,7 +56,9 @@ fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Mark
 
     let mut past = all_sheets(cx, &records)?;
     past.retain(|sheet| {
-        sheet.kind.permission() == permission && sheet.state == WorksheetState::Posted
+        sheet.kind.permission() == permission
+            && sheet.kind != WorksheetKind::Order
+            && sheet.state == WorksheetState::Posted
     });
 
     let mut table = DataTable::new(cx, "finished", "stock-finished")
@@ -95,6 +97,7 @@ fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Mark
 pub(super) fn delivery_page(cx: &Cx) -> PageResult {
     let fields = html! {
         p { (t!(cx, "stock-receive-hint")) }
+        p { a href=(cx.link("/stock/orders")) { (t!(cx, "orders-receive-hint")) } }
         (field(cx, "name", "stock-delivery-name").hint("stock-optional"))
     };
     start_page(cx, "stock-receive-title", Permission::ReceiveStock, fields)

@@ -12,10 +12,7 @@ use money::{Quantity, Rate, Unit, UnitCost};
 use super::{Merger, PRICE_FIELDS, assign_item_id, fields, keep_unstated_fields, parse_quantities};
 use crate::import::reference::parse_code;
 use crate::import::{ImportKind, Problems, RowPatch};
-use crate::{Item, ItemCode, ItemId, Record, RecordId, Reference, fold_text};
-
-/// The largest number of units in a case.
-const CASE_UNITS_MAX: i64 = 10_000;
+use crate::{Item, ItemCode, ItemId, Record, RecordId, Reference, Supplier, fold_text};
 
 /// A line of a count or a delivery.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +40,9 @@ impl Merger {
                 "each"
             };
             return patch.refuse("sold_by", row::SoldByOtherUnit { unit }.note());
+        }
+        if patch.kind == ImportKind::SupplierPrices {
+            return self.supplier_price(patch, item);
         }
         if patch.kind != ImportKind::Prices {
             return self.stock_line(&patch, &item);
@@ -145,6 +145,10 @@ impl Merger {
             return Ok(self.sharer_of_barcode(patch, &item, store).unwrap_or(item));
         }
 
+        if let Some(item) = self.supplied_item(&id, store) {
+            return Ok(item);
+        }
+
         let by_id = store
             .item(
                 &namesake_number(&id, keys.get("description"))
@@ -178,6 +182,71 @@ impl Merger {
             },
             Ok,
         )
+    }
+
+    /// Returns the item that has this code at the file's supplier.
+    fn supplied_item(&mut self, code: &str, store: &dyn Reference) -> Option<Item> {
+        let supplier = self.supplier.as_deref()?;
+        let ids = self.supplied.get_or_insert_with(|| {
+            let mut ids = BTreeMap::new();
+            store.each_item(&mut |item| {
+                if let Some(code) = item
+                    .selling
+                    .supplier_code
+                    .as_ref()
+                    .filter(|_| !item.archived && item.is_supplied_by(supplier))
+                {
+                    ids.entry(fold_text(code))
+                        .and_modify(|id| *id = None)
+                        .or_insert(Some(item.id.clone()));
+                }
+            });
+            ids
+        });
+        store.item(&ItemId(ids.get(&fold_text(code))?.as_ref()?.exact_code()))
+    }
+
+    /// Reads a line of a supplier's price list, which makes them the item's supplier.
+    fn supplier_price(
+        &mut self,
+        mut patch: RowPatch,
+        mut item: Item,
+    ) -> Result<Vec<Record>, Problems> {
+        let Some(supplier) = self.supplier.clone() else {
+            return patch.refuse("cost", row::NEEDS_SUPPLIER);
+        };
+        let Ok(case_size) = Supplier::parse_case_size(patch.get("case_size")) else {
+            return patch.refuse("case_size", row::WRITE_CASE_SIZE);
+        };
+
+        let before = item.import_cells();
+        let how = &mut item.selling;
+        how.supplier = Some(supplier);
+        if patch.has_value("item_id") {
+            how.supplier_code = Some(patch.get("item_id").to_owned());
+        }
+        if patch.has_value("case_size") {
+            how.case_size = case_size;
+        }
+
+        // A cost is that of a unit, unless its column or its size says otherwise.
+        let pack = how.case_size.map_or(1, i64::from);
+        if patch.get(COST_PER) == "case" && how.case_size.is_none() && !patch.has_value("case_size")
+        {
+            return patch.refuse("case_size", row::WRITE_CASE_SIZE);
+        }
+        if !patch.has_value(COST_PER) {
+            patch.set(COST_PER, "unit");
+        }
+        let cost = self.unit_cost(&patch, &item, pack, pack * 1000);
+
+        let stock = cost.map(|_| Record::Stock {
+            item: item.id.clone(),
+            milli: None,
+            cost,
+        });
+        self.summary.count(&before, &item.import_cells());
+        Ok([Record::Item(item)].into_iter().chain(stock).collect())
     }
 
     /// Returns what the store pays for one unit of a line with `milli` in all. A case has `pack` units.
@@ -278,7 +347,7 @@ impl Merger {
                 1
             }
             "" => 1,
-            text if let Ok(units @ 1..=CASE_UNITS_MAX) = text.parse() => units,
+            text if let Ok(units) = Supplier::parse_case_size(text) => units.map_or(1, i64::from),
             _ => return patch.refuse("case_size", row::WRITE_CASE_SIZE),
         };
         let units = if counts_pieces(patch) { 1 } else { pack };

@@ -6,7 +6,7 @@ use itertools::Itertools;
 use super::{Merger, RowPatch, Store, codes_text};
 use crate::import::reference::is_rounded;
 use crate::import::selling;
-use crate::{Gtin, Item, ItemCode, NetQuantity, Reference};
+use crate::{Gtin, Item, ItemCode, NetQuantity, Reference, Supplier};
 
 /// The longest item number to which leading zeros are restored.
 const PADDED_DIGITS_MAX: usize = 14;
@@ -44,6 +44,13 @@ impl Merger {
             patch.cells.remove("net_quantity");
             self.dropped.insert("net_quantity".to_owned());
             self.leave_out(patch.row, "net quantity", row::WRITE_NET_QUANTITY);
+        }
+        if patch.kind == crate::ImportKind::Items
+            && Supplier::parse_case_size(patch.get("case_size")).is_err()
+        {
+            patch.cells.remove("case_size");
+            self.dropped.insert("case_size".to_owned());
+            self.leave_out(patch.row, "case size", row::WRITE_CASE_SIZE);
         }
         if let Err(problem) = selling::min_stock_milli(patch) {
             patch.cells.remove("min_stock");

@@ -40,6 +40,18 @@ impl RowPatch {
                 .into_iter()
                 .collect();
         }
+        if self.kind == ImportKind::SupplierPrices {
+            let stated = [
+                ("supplier", true),
+                ("supplier_code", self.has_value("item_id")),
+                ("case_size", self.has_value("case_size")),
+            ];
+            return stated
+                .into_iter()
+                .filter(|it| it.1)
+                .map(|it| it.0.into())
+                .collect();
+        }
         if self.kind == ImportKind::Items && self.get("archived") == "yes" {
             return ["archived".into()].into();
         }

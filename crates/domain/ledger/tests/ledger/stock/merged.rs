@@ -132,6 +132,7 @@ fn a_count_adds_up_whenever_its_item_is_merged() {
                     moment = write(&mut store, &|at| moved("chains", units, at));
                 }
                 place => lines.push(WorksheetLine {
+                    substitutes: None,
                     sheet: "a".to_owned(),
                     id: place.to_owned(),
                     item: sold_as.into(),
@@ -208,6 +209,10 @@ fn uncounted_stock_is_found_once_whenever_its_item_is_merged() {
             zero,
             round: 0,
             moved: None,
+            posting: None,
+            supplier: String::new(),
+            order: None,
+            sent: None,
         };
         let mut search = UncountedSearch::new(&sheet, &[]);
         let mut lines = Vec::new();

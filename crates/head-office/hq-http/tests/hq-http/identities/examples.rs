@@ -149,6 +149,7 @@ async fn stores_see_each_others_stock_of_their_own_copies() {
 
         for shop in &run.shops {
             let level = wire::HqStockLevel {
+                demand: Default::default(),
                 item: shop.items().remove(0).id,
                 unit: money::Unit::Each,
                 stock: model::StockValue {

@@ -47,6 +47,7 @@ async fn a_quantity_reaches_at_most_the_one_store_that_it_was_published_to() {
                 run.shops[0].edit(Edit::new("owner", vec![count]), run.now_ms);
 
                 let level = wire::HqStockLevel {
+                    demand: Default::default(),
                     item,
                     unit: money::Unit::Each,
                     stock: model::StockValue {

@@ -1,10 +1,13 @@
 //! Fills in worksheets, and posts them to the stock ledger.
 
+use std::collections::BTreeSet;
+
 use admin::Permit;
 use api::{LaneProblem, StockTaskReply};
 use catalog::RecordId;
 use ledger::{
-    Fact, LaneId, Seq, UncountedSearch, Worksheet, WorksheetLine, WorksheetRow, WorksheetState,
+    Fact, LaneId, Seq, UncountedSearch, Worksheet, WorksheetLine, WorksheetPosting, WorksheetRow,
+    WorksheetState,
 };
 use model::{
     BusinessDay, COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask,
@@ -15,11 +18,11 @@ use super::{BATCH_BYTES, BATCH_ROWS, StockDesk, TaskResult, entered};
 use crate::register::handle::event_fact;
 use crate::shared::Answer;
 
-fn sheet_fact(sheet: Worksheet, state: WorksheetState) -> Fact {
+pub(super) fn sheet_fact(sheet: Worksheet, state: WorksheetState) -> Fact {
     Fact::Worksheet(Box::new(WorksheetRow::Sheet(Worksheet { state, ..sheet })))
 }
 
-fn line_fact(line: WorksheetLine, is_removed: bool) -> Fact {
+pub(super) fn line_fact(line: WorksheetLine, is_removed: bool) -> Fact {
     Fact::Worksheet(Box::new(WorksheetRow::Line(WorksheetLine {
         is_removed,
         ..line
@@ -32,6 +35,7 @@ fn task_line(line: WorksheetLine) -> StockTaskLine {
         lot: line.lot,
         milli: line.count.milli,
         cost: line.cost,
+        substitutes: line.substitutes,
     }
 }
 
@@ -40,7 +44,7 @@ impl StockDesk<'_> {
     fn sheet(&self, id: &str, state: WorksheetState) -> Answer<Option<Worksheet>> {
         let sheet = self.store.view_tentative(|store| store.worksheet(id))?;
         if let Some(sheet) = &sheet {
-            self.require(sheet.kind.permission())?;
+            self.require_for(&sheet.kind)?;
         }
         Ok(sheet.filter(|sheet| sheet.state == state))
     }
@@ -56,6 +60,7 @@ impl StockDesk<'_> {
                 ..ShelfCount::default()
             },
             cost: line.cost,
+            substitutes: line.substitutes,
             by: self.caller.employee.id.clone(),
             at: self.now,
             is_removed: false,
@@ -92,6 +97,10 @@ impl StockDesk<'_> {
             WorksheetKind::SupplierReturn => {
                 self.movement(&StockOperation::ReturnToSupplier { reference: None }, &line)?
             }
+            WorksheetKind::Order => {
+                self.check_orderable(&line)?;
+                Vec::new()
+            }
             WorksheetKind::Transfer(action) => {
                 self.transfer(action, std::slice::from_ref(&line))?
             }
@@ -108,17 +117,29 @@ impl StockDesk<'_> {
         Ok(new)
     }
 
+    /// Returns the worksheet that this form starts, if the caller may start it.
+    pub(super) fn new_sheet(&self, kind: WorksheetKind, name: &str) -> Answer<Worksheet> {
+        self.require_for(&kind)?;
+        self.refuse_card_data(name)?;
+        let by = self.caller.employee.id.clone();
+        Ok(Worksheet::new(
+            self.caller.form.clone(),
+            kind,
+            name,
+            by,
+            self.now,
+        ))
+    }
+
     pub(super) async fn start(
         &self,
-        kind: WorksheetKind,
-        name: &str,
+        mut sheet: Worksheet,
         lines: Vec<StockTaskLine>,
     ) -> TaskResult {
         use StockTransferAction::{Fulfill, Receive};
-        self.require(kind.permission())?;
-        self.refuse_card_data(name)?;
 
-        let id = self.caller.form.clone();
+        let id = sheet.id.clone();
+        let kind = sheet.kind.clone();
         let mut facts = Vec::new();
         if let WorksheetKind::Transfer(Fulfill { number } | Receive { number }) = &kind {
             let transfer = self
@@ -137,6 +158,7 @@ impl StockDesk<'_> {
                     lot: line.lot,
                     milli: line.quantity.milli(),
                     cost: None,
+                    substitutes: None,
                 };
                 facts.push(line_fact(self.new_line(&id, number, line), false));
             }
@@ -158,7 +180,7 @@ impl StockDesk<'_> {
             .await?;
         }
 
-        let zero = self.store.with_context(|_, context| ShelfCount {
+        sheet.zero = self.store.with_context(|_, context| ShelfCount {
             seen: Vec::from_iter(
                 context
                     .live
@@ -172,19 +194,7 @@ impl StockDesk<'_> {
             ..ShelfCount::default()
         })?;
 
-        let state = WorksheetState::Open;
-        let sheet = Worksheet {
-            id: id.clone(),
-            kind,
-            name: model::truncate_text(name.trim()),
-            state,
-            by: self.caller.employee.id.clone(),
-            at: self.now,
-            zero,
-            round: 0,
-            moved: None,
-        };
-        facts.push(sheet_fact(sheet, state));
+        facts.push(sheet_fact(sheet, WorksheetState::Open));
         self.write(facts).await?;
         Ok(StockTaskReply::Started(id))
     }
@@ -220,6 +230,40 @@ impl StockDesk<'_> {
         facts.push(line_fact(new, false));
         self.write(facts).await?;
         Ok(StockTaskReply::Done(undo))
+    }
+
+    pub(super) async fn set_lines(&self, id: &str, lines: Vec<StockTaskLine>) -> TaskResult {
+        let Some(sheet) = self
+            .sheet(id, WorksheetState::Open)?
+            .filter(|it| it.kind.has_costs())
+        else {
+            return Ok(StockTaskReply::Gone);
+        };
+
+        let mut replaced = self
+            .store
+            .view_tentative(|store| store.worksheet_lines(id))?;
+        let items = BTreeSet::from_iter(lines.iter().map(|line| line.item.clone()));
+        replaced.retain(|old| !old.is_removed && items.contains(&old.item));
+
+        let mut facts = Vec::new();
+        for (number, mut line) in lines
+            .into_iter()
+            .enumerate()
+            .filter(|(_, line)| line.milli != 0)
+        {
+            let earlier = replaced.iter().filter(|old| old.item == line.item);
+            line.substitutes = line
+                .substitutes
+                .or_else(|| earlier.into_iter().find_map(|old| old.substitutes.clone()));
+            facts.push(line_fact(
+                self.checked_line(&sheet.kind, id, number, line)?,
+                false,
+            ));
+        }
+        facts.extend(replaced.into_iter().map(|old| line_fact(old, true)));
+        self.write(facts).await?;
+        Ok(StockTaskReply::Done(None))
     }
 
     pub(super) async fn set_removed(
@@ -281,6 +325,7 @@ impl StockDesk<'_> {
         lines.retain(|line| !line.is_removed);
         lines.sort_by_key(|line| line.at.unix_ms);
 
+        let mut closed_order = None;
         let events = match &sheet.kind {
             WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => {
                 let totals = self
@@ -288,7 +333,11 @@ impl StockDesk<'_> {
                     .view_tentative(|store| store.count_totals(lines))?;
                 return self.post_count(sheet, totals, zeroes_uncounted).await;
             }
+            WorksheetKind::Order => {
+                return self.set_order_stage(id, model::OrderStage::Placed).await;
+            }
             WorksheetKind::Delivery | WorksheetKind::SupplierReturn => {
+                closed_order = self.close_if_complete(&sheet, &lines)?;
                 self.post_lines(&mut sheet, lines, day)?
             }
             WorksheetKind::Transfer(action) => {
@@ -301,6 +350,11 @@ impl StockDesk<'_> {
         let mut facts = Vec::from_iter(events.into_iter().map(event_fact));
         facts.push(sheet_fact(sheet, WorksheetState::Posted));
         let undo = self.write(facts).await?;
+
+        // An undo expects the worksheet right after the movements, so the order has an entry of its own.
+        if let Some(closed) = closed_order {
+            self.append(vec![closed]).await?;
+        }
         Ok(StockTaskReply::Done(can_undo.then_some(undo)))
     }
 
@@ -308,9 +362,16 @@ impl StockDesk<'_> {
     fn post_lines(
         &self,
         sheet: &mut Worksheet,
-        lines: Vec<WorksheetLine>,
+        mut lines: Vec<WorksheetLine>,
         day: Option<BusinessDay>,
     ) -> Answer<Vec<Event>> {
+        self.store
+            .view_tentative(|store| store.fill_in_costs(sheet, &mut lines))?;
+        sheet.posting = Some(self.store.with_context(|_, context| WorksheetPosting {
+            lane: context.lane,
+            seen: context.live.journal_ends(),
+        })?);
+
         let mut events = Vec::new();
         if let Some(operation) = sheet.kind.supplier_operation(Some(sheet.name.clone())) {
             for line in lines {
@@ -331,12 +392,12 @@ impl StockDesk<'_> {
         })
     }
 
-    /// If an entry posted a delivery or a return to a supplier, returns the fact that reopens its worksheet for corrections.
-    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Answer<Option<Fact>> {
+    /// If an entry posted a delivery or a return to a supplier, returns the facts that reopen its worksheet for corrections.
+    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Answer<Vec<Fact>> {
         let page = self.store.journal().read(lane, seq, 1, BATCH_BYTES);
         let page = page.map_err(LaneProblem::internal)?;
         let Some(entry) = page.first() else {
-            return Ok(None);
+            return Ok(Vec::new());
         };
 
         let body = entry.body().map_err(LaneProblem::internal)?;
@@ -345,12 +406,14 @@ impl StockDesk<'_> {
             && sheet.moved.is_some()
         {
             let round = sheet.round.saturating_add(1);
-            return Ok(Some(sheet_fact(
+            let mut facts = Vec::from_iter(self.reopen_order(&sheet)?);
+            facts.push(sheet_fact(
                 Worksheet { round, ..sheet },
                 WorksheetState::Open,
-            )));
+            ));
+            return Ok(facts);
         }
-        Ok(None)
+        Ok(Vec::new())
     }
 
     /// Returns a line of zero for each item or lot that a count covers, has stock, and was not counted.

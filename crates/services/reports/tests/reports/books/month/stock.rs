@@ -101,12 +101,7 @@ impl Month {
 
         let milli = self.any_milli(product, 1..12);
         let cost = self.any_cost(product);
-        let line = StockTaskLine {
-            item: product.id.into(),
-            lot: None,
-            milli,
-            cost: Some(typed_cost(cost)),
-        };
+        let line = StockTaskLine::new(product.id.into(), milli, Some(typed_cost(cost)));
         let document = format!("sheet-{}/0", self.books.notes().len());
         self.store
             .post_delivery(register, &document, day.to_string().parse().unwrap(), &line);
