@@ -157,6 +157,16 @@ impl Merger {
             )
             .or_else(|| store.item(&id.as_str().into()))
             .or_else(|| store.item_by_code(&ItemCode::internal(&id)));
+        // A price list that matched by coincidence would take the item away from its supplier.
+        let is_taken = |item: &Item| {
+            let is_theirs = self
+                .supplier
+                .as_ref()
+                .is_some_and(|it| item.is_supplied_by(it));
+            item.selling.supplier_code.is_some() || (item.selling.supplier.is_some() && !is_theirs)
+        };
+        let by_id =
+            by_id.filter(|item| patch.kind != ImportKind::SupplierPrices || !is_taken(item));
         if let Some(item) = by_id
             .or_else(|| by_code(&id))
             .or_else(|| store.item_by_code(&ItemCode::parse_plu(patch.get("plu")).ok()?))
