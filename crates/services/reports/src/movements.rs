@@ -504,13 +504,16 @@ impl Window {
     }
 }
 
+/// A line's number, and the value of each of its stock movements in minor units.
+type LineCosts = (u32, Vec<Option<i64>>);
+
 /// Returns the current value of each stock movement on one of a store's receipts, in the form of
 /// [`model::Receipt::line_costs`]. Returns `None` if the reports do not include the receipt yet.
 pub fn receipt_costs(
     db: &dyn ReportDb,
     store: StoreId,
     receipt: &model::Receipt,
-) -> Result<Option<Vec<(u32, Vec<Option<i64>>)>>> {
+) -> Result<Option<Vec<LineCosts>>> {
     let select = "SELECT m.* FROM report_receipt r CROSS JOIN report_movement m
         WHERE r.store = $1 AND r.number = $2 AND m.store = r.store AND m.item = $3 AND m.stamp = r.stamp";
     let items = BTreeSet::from_iter(receipt.stock_moves().map(|moved| key_text(&moved.item.0)));

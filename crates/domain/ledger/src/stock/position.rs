@@ -470,7 +470,6 @@ impl Rules<'_> {
 
     /// Adds changes in the excused sales and the variances of counts to a position, and saves it. A lot's
     /// variance is a movement of its item, and has the stamp of the count.
-
     pub(super) fn save_position(
         &mut self,
         place: Place<'_>,

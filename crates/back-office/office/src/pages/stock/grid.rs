@@ -46,14 +46,14 @@ fn rows<'a>(cx: &Cx, records: &'a SiteRecords) -> OfficeResult<(Worksheet, Vec<V
         .filter(|it| is_listed(it))
         .filter_map(|it| it.product());
     let products = std::collections::BTreeSet::from_iter(products);
-    let is_sibling =
+    let shares_product =
         |item: &Item| !item.archived && item.product().is_some_and(|it| products.contains(it));
 
     let mut rows = BTreeMap::<_, Vec<Cell<'a>>>::new();
     for item in records
         .items
         .values()
-        .filter(|it| !it.selling.by_lot && (is_listed(it) || is_sibling(it)))
+        .filter(|it| !it.selling.by_lot && (is_listed(it) || shares_product(it)))
     {
         let key = match item.selling.variant.as_deref() {
             Some(variant) => (&variant.name, &variant.product.0),
