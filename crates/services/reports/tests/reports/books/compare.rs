@@ -607,6 +607,7 @@ impl Differences {
 /// Returns every figure of a month that differs from the bookkeeper's. The seed varies the queries.
 pub fn differences(mut month: Month, db: &Database, seed: u64) -> Vec<String> {
     let mut differences = std::mem::take(&mut month.differences);
+    differences.0.extend(month.wrong_orders());
     let Month { store, books, .. } = &month;
     differences.compare_ledger(store, books);
     differences.compare_export(store, books);

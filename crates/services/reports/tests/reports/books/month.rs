@@ -197,6 +197,7 @@ pub struct Month {
     gift_cards: Vec<GiftCard>,
     typos: Vec<stock::Typo>,
     arrivals: Vec<stock::Arrival>,
+    orders: Vec<stock::Order>,
 }
 
 /// Converts ten-thousandths of a dollar per unit.
@@ -239,6 +240,7 @@ impl Month {
             gift_cards: Vec::new(),
             typos: Vec::new(),
             arrivals: Vec::new(),
+            orders: Vec::new(),
         };
         for product in PRODUCTS {
             month.books.shelve(product.id, product.department);

@@ -1,7 +1,11 @@
 //! The work in a month's stockroom.
 
-use ledger::{Entry, Fact, StockNews, StoreId};
-use model::{ChainStore, StockTaskLine, StockTransfer, StockTransferLine, StockTransferStep};
+use ledger::{
+    Entry, Fact, StockNews, StoreId, Worksheet, WorksheetLine, WorksheetRow, WorksheetState,
+};
+use model::{
+    ChainStore, StockTaskLine, StockTransfer, StockTransferLine, StockTransferStep, WorksheetKind,
+};
 use money::Quantity;
 use testkit::journals::STORE;
 
@@ -25,6 +29,23 @@ pub(super) struct Arrival {
     transfer: StockTransfer,
 }
 
+/// An order for one product, with the deliveries that have arrived for it.
+pub(super) struct Order {
+    register: u32,
+    id: String,
+    product: Product,
+    milli: i64,
+    cost: i64,
+    /// The quantity of each delivery, as last corrected.
+    parts: Vec<(DeliveryId, i64)>,
+}
+
+impl Order {
+    fn outstanding_milli(&self) -> i64 {
+        (self.milli - self.parts.iter().map(|it| it.1).sum::<i64>()).max(0)
+    }
+}
+
 fn news(transfers: Vec<StockTransfer>) -> Fact {
     let stores = [(OTHER_STORE, Some("north".to_owned()))].into();
     Fact::StockNews(StockNews { stores, transfers })
@@ -34,7 +55,9 @@ impl Month {
     /// Does one job in the stockroom.
     pub(super) fn work_on_stock(&mut self, register: u32, product: Product) {
         match self.rng.u32(0..40) {
-            0..12 => self.deliver(register, product),
+            0..6 => self.deliver(register, product),
+            6..8 => self.order(register, product),
+            8..12 => self.deliver_part(register),
             12..14 => self.deliver_late(register, product),
             14..22 => self.correct_typo(register),
             22..28 => self.count_stock(register, product),
@@ -123,6 +146,103 @@ impl Month {
             .deliver_late(&at, product.id, milli, unit_cost(cost));
     }
 
+    fn posted_sheet(&self, register: u32, kind: WorksheetKind) -> Worksheet {
+        let id = format!("sheet-{register}-{}", self.store.now.unix_ms);
+        let sheet = Worksheet::new(id, kind, "", "1".into(), self.store.now);
+        Worksheet {
+            state: WorksheetState::Posted,
+            ..sheet
+        }
+    }
+
+    /// Places an order, of which the bookkeeper hears nothing.
+    fn order(&mut self, register: u32, product: Product) {
+        let milli = self.any_milli(product, 6..24);
+        let cost = self.any_cost(product);
+        let sheet = self.posted_sheet(register, WorksheetKind::Order);
+        let id = sheet.id.clone();
+
+        let line = WorksheetLine {
+            sheet: id.clone(),
+            id: "1".to_owned(),
+            item: product.id.into(),
+            lot: None,
+            count: model::ShelfCount {
+                milli,
+                ..Default::default()
+            },
+            cost: Some(typed_cost(cost)),
+            substitutes: None,
+            by: sheet.by.clone(),
+            at: sheet.at,
+            is_removed: false,
+        };
+        for row in [WorksheetRow::Line(line), WorksheetRow::Sheet(sheet)] {
+            self.store.record(register, Fact::Worksheet(Box::new(row)));
+        }
+        self.orders.push(Order {
+            register,
+            id,
+            product,
+            milli,
+            cost,
+            parts: Vec::new(),
+        });
+    }
+
+    /// Receives a part of an order, or too much, at the ordered cost. The invoice may say otherwise later.
+    fn deliver_part(&mut self, register: u32) {
+        let mut open = Vec::from_iter(0..self.orders.len());
+        open.retain(|it| {
+            self.orders[*it].outstanding_milli() > 0
+                && self.reaches(register, self.orders[*it].register)
+        });
+        let Some(index) = self.rng.choice(open) else {
+            return;
+        };
+
+        let Order { product, cost, .. } = self.orders[index];
+        let milli = self.any_milli(product, 1..10);
+        let mut sheet = self.posted_sheet(register, WorksheetKind::Delivery);
+        sheet.order = Some(self.orders[index].id.clone());
+        let document = sheet.document();
+
+        let line = StockTaskLine::new(product.id.into(), milli, Some(typed_cost(cost)));
+        self.store.record(
+            register,
+            Fact::Worksheet(Box::new(WorksheetRow::Sheet(sheet))),
+        );
+        self.store.post_delivery(
+            register,
+            &document,
+            self.today.to_string().parse().unwrap(),
+            &line,
+        );
+        let id = self
+            .books
+            .deliver(&self.at(register), product.id, milli, Some(unit_cost(cost)));
+        self.orders[index].parts.push((id.clone(), milli));
+
+        if self.chance(50) {
+            let billed_milli = if self.chance(30) { milli - 1000 } else { milli };
+            let billed = self.any_cost(product);
+            self.note_typo(register, id, billed_milli.max(0), billed);
+        }
+    }
+
+    /// Describes each product whose quantity on order differs from what the store is still waiting for.
+    pub fn wrong_orders(&self) -> Vec<String> {
+        let mut expected = BTreeMap::<catalog::ItemId, i64>::new();
+        for order in &self.orders {
+            *expected.entry(order.product.id.into()).or_default() += order.outstanding_milli();
+        }
+
+        let found = self.store.view(1).on_order_milli().unwrap();
+        Vec::from_iter(
+            (found != expected).then(|| format!("{found:?} is on order instead of {expected:?}")),
+        )
+    }
+
     fn correct_typo(&mut self, register: u32) {
         let mut reached = Vec::from_iter(0..self.typos.len());
         reached.retain(|index| self.reaches(register, self.typos[*index].register));
@@ -142,6 +262,10 @@ impl Month {
             .correct(register, &typo.entry, typo.milli, Some(typed_cost(cost)));
         self.books
             .correct(&typo.id, typo.milli, Some(unit_cost(cost)));
+        let parts = self.orders.iter_mut().flat_map(|it| &mut it.parts);
+        parts
+            .filter(|it| it.0 == typo.id)
+            .for_each(|it| it.1 = typo.milli);
         if !is_mistyped {
             self.typos.remove(index);
         }
