@@ -6,11 +6,13 @@ mod chain;
 mod fixture;
 mod front_ends;
 mod items;
+mod labels;
 #[cfg(target_os = "linux")]
 mod lanes;
 mod moving_in;
 mod offers;
 mod operators;
+mod orders;
 mod pages;
 mod phones;
 mod roles;

@@ -66,10 +66,12 @@ const GRANTS: [Grant; 4] = [
             WA back-office {"request":{"type":"status"}}
             WB photo {"digest":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0]}
             B stock {"task":{"Post":{"sheet":"x","zeroes_uncounted":false}}}
+            B print-labels {"images":[]}
             B save-customer {"customer":"x","is_new":false,"fields":{}}"#,
         paths: "/ /help /more /sign-out /kiosk/activity /devices /devices/revoke /devices/authority.crt /scan
             /items /items/export /items/image /items/photo /items/suggest /items/view
             /stock /stock/count /stock/receive /stock/transfers /stock/delivery-note /stock/sheet
+            /stock/labels /stock/labels/print /stock/labels/scan
             /stock/return /stock/suppliers /stock/orders /stock/order /stock/order/receive /stock/order/fill /stock/grid
             /stock/remove /stock/discard /stock/post /stock/undo /customers/edit /customers/undo
             /v1/customers /v1/customers/{number} /v1/customers/{number}/receipts /v1/emails",
@@ -127,7 +129,7 @@ const GRANTS: [Grant; 4] = [
             /accounting /accounting/account /accounting/accounts /accounting/day /accounting/export
             /accounting/cards /accounting/liabilities /stock/value /stock/review
             /stock/correct /stock/supplier /stock/invoice /stock/orders/new /stock/order/stage /stock/order/email
-            /stock/order/pdf /stock/order/csv
+            /stock/order/pdf /stock/order/csv /stock/labels/settings
             POST:/items POST:/items/photo /items/archive /items/bulk /items/edit /items/import /items/labels
             /items/category /items/departments /items/departments/remove /items/price /items/price/effect /items/product
             /items/tiles /items/variants /promotions/delete /promotions/edit /promotions/end /promotions/file

@@ -39,6 +39,7 @@ fn stage_label(cx: &Cx, stage: EffectStage) -> (Tint, String) {
     let (tint, label) = match stage {
         EffectStage::Rejected => (Tint::Warn, "publishing-rejected"),
         EffectStage::Differs => (Tint::Warn, "publishing-differs"),
+        EffectStage::AwaitingLabels => (Tint::Warn, "publishing-awaiting-labels"),
         EffectStage::Waiting => (Tint::Warn, "publishing-pending"),
         EffectStage::Scheduled => (Tint::Info, "publishing-scheduled"),
         EffectStage::InEffect => (Tint::Good, "publishing-in-effect"),
@@ -81,9 +82,11 @@ fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Markup) {
     };
 
     let mut text = format!("{} · {progress}", t!(cx, label));
-    let differing = stages().filter(|it| *it == EffectStage::Differs).count();
-    if differing > 0 {
-        text += &format!(" · {} ({differing})", t!(cx, "publishing-differs"));
+    for held in [EffectStage::Differs, EffectStage::AwaitingLabels] {
+        let stores = stages().filter(|it| *it == held).count();
+        if stores > 0 {
+            text += &format!(" · {} ({stores})", stage_label(cx, held).1);
+        }
     }
 
     let bar = html! { progress value=(done) max=(count.max(1)) aria-label=(text) {} };

@@ -8,7 +8,7 @@ use api::StockList;
 use catalog::ItemId;
 use model::{BusinessDay, OrderStage, PurchaseOrder, StockDayTotals, StockInStore, StockTaskLine};
 use office::host::StockHost;
-use office::pages::stock::{ItemStock, SiteStock};
+use office::pages::stock::{ItemStock, LabelsInStore, SiteStock};
 use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
@@ -180,6 +180,20 @@ impl StockHost for ChainOffice {
                 .place_purchase_order(only_store(cx)?, request, &actor, now_ms()),
         )?
         .id)
+    }
+
+    fn waiting_labels(&self, cx: &Cx) -> OfficeResult<Vec<LabelsInStore>> {
+        let mut reports = wait(self.hq.waiting_labels())?;
+        let stores = stores_in_scope(cx)?.into_iter();
+        Ok(stores
+            .filter_map(|it| {
+                Some(LabelsInStore {
+                    store: it.store,
+                    waiting: reports.remove(&it.store)?,
+                    name: it.name,
+                })
+            })
+            .collect())
     }
 
     fn read_ledger(&self, _: &Cx, _: &mut dyn FnMut(&ledger::StoreView<'_>)) -> OfficeResult<()> {

@@ -133,6 +133,7 @@ publishing-declined = Die Änderung wird nicht veröffentlicht.
 publishing-repeated = Einige Artikel oder Werte bleiben, weil spätere Veröffentlichungen sie wiederholen: { $numbers }. Ziehen Sie auch diese zurück, oder tragen Sie die gewünschten Werte ein.
 publishing-differing = Filialen, die einen anderen Wert behalten ({ $count }): { $stores }.
 publishing-differs = Behält einen anderen Wert
+publishing-awaiting-labels = Wartet auf Regaletiketten
 publishing-history = Verlauf
 publishing-in-effect = Gültig
 publishing-kept-own = in der Filiale geändert

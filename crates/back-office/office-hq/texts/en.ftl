@@ -133,6 +133,7 @@ publishing-declined = The change will not be published.
 publishing-repeated = Some of its items or values stay, because later publications repeat them: { $numbers }. Withdraw those too, or enter the values that you want.
 publishing-differing = Stores that keep another value ({ $count }): { $stores }.
 publishing-differs = Keeps another value
+publishing-awaiting-labels = Waiting for shelf labels
 publishing-history = History
 publishing-in-effect = In effect
 publishing-kept-own = changed in the store

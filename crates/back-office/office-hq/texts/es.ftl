@@ -133,6 +133,7 @@ publishing-declined = El cambio no se publicará.
 publishing-repeated = Algunos artículos o valores se mantienen, porque publicaciones posteriores los repiten: { $numbers }. Retírelas también, o introduzca los valores que desee.
 publishing-differing = Tiendas que mantienen otro valor ({ $count }): { $stores }.
 publishing-differs = Mantiene otro valor
+publishing-awaiting-labels = A la espera de etiquetas de estante
 publishing-history = Historial
 publishing-in-effect = En vigor
 publishing-kept-own = cambiado en la tienda

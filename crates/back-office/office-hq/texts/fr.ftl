@@ -133,6 +133,7 @@ publishing-declined = La modification ne sera pas publiée.
 publishing-repeated = Certains articles ou certaines valeurs restent, car des publications ultérieures les reprennent : { $numbers }. Retirez-les aussi, ou saisissez les valeurs voulues.
 publishing-differing = Magasins qui gardent une autre valeur ({ $count }) : { $stores }.
 publishing-differs = Garde une autre valeur
+publishing-awaiting-labels = En attente d’étiquettes de rayon
 publishing-history = Historique
 publishing-in-effect = En vigueur
 publishing-kept-own = modifié en magasin

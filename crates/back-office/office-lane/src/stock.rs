@@ -12,7 +12,7 @@ use model::{
     StockTask, StockTaskLine,
 };
 use office::host::StockHost;
-use office::pages::stock::SiteStock;
+use office::pages::stock::{LabelsInStore, SiteStock};
 use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
@@ -289,6 +289,19 @@ impl StockHost for LaneOffice {
         let supplier = supplier.to_owned();
         let started = cx.perform(StockTask::Order { supplier, lines })?.sheet;
         started.ok_or_else(|| office::OfficeError::unavailable("no order was started"))
+    }
+
+    fn waiting_labels(&self, cx: &Cx) -> OfficeResult<Vec<LabelsInStore>> {
+        let mut search = self.read(|store| ledger::WaitingSearch::new(store, cx.site.now))?;
+        while self.read(|store| search.advance(store))? {}
+
+        let waiting = search.finish();
+        let own = waiting.is_guaranteed.then(|| LabelsInStore {
+            store: self.store,
+            name: cx.site.name.clone(),
+            waiting,
+        });
+        Ok(Vec::from_iter(own))
     }
 
     fn read_ledger(&self, _: &Cx, read: &mut dyn FnMut(&StoreView<'_>)) -> OfficeResult<()> {

@@ -152,6 +152,9 @@ requests! {
         fn on_order() -> BTreeMap<ItemId, i64>, Access::STOCK;
         /// Starts a draft in a store, or places an order at head office. Returns its id.
         fn start_order(supplier: &str, lines: Vec<StockTaskLine>) -> String, Access::ORDERING;
+        /// Returns the waiting labels of each store in the scope that has the shelf price guarantee.
+        fn waiting_labels() -> Vec<crate::pages::stock::LabelsInStore>, Access::STOCK;
+
         /// Runs `read` once on a snapshot of the store's ledger. Head office has none.
         fn read_ledger(read: &mut dyn FnMut(&StoreView<'_>)) -> (), Access::STOCK;
     }

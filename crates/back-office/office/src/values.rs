@@ -89,7 +89,7 @@ impl Cx {
                     .chain(cost.map(|cost| labeled("cost", self.number(cost))))
                     .collect()
             }
-            Record::Photo(_) | Record::Customer(_) => Vec::new(),
+            Record::Photo(_) | Record::Label(_) | Record::Customer(_) => Vec::new(),
         }
     }
 

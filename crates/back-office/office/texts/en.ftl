@@ -1136,6 +1136,101 @@ stock-in-store = Stock is received, counted and written off in each store’s ow
 stock-gone = This list is no longer open, or has not reached this register yet.
 stock-recounted = These items have been counted since, so their stock stays as counted.
 stock-too-old = This is more than 400 days old, and its sales can no longer be valued again. Nothing was changed. Ask your accountant to post the difference.
+labels-title = Labels
+labels-queue = Labels to print
+labels-empty = All labels are up to date.
+labels-reason = Reason
+labels-on-shelf = On the shelf
+labels-due = New label
+labels-none = No label yet
+labels-changed = Changed
+labels-sale = Sale
+labels-up = Price up
+labels-down = Price down
+labels-sale-ended = Sale ended
+labels-details = Details changed
+labels-needs-scan = Scan it at the shelf
+labels-day = Prices on
+labels-too-far = Labels can be printed up to { $days } days ahead. Choose an earlier day.
+labels-print-one = Print label
+labels-print-product = Print for all variants
+labels-print-tags = Print tags
+labels-in-store-code = In-store barcode
+labels-kind = Print
+labels-shelf = Shelf labels
+labels-tags = Item tags
+labels-amount = How many
+labels-copies = Copies of each
+labels-copies-number = The same for each item
+labels-copies-stock = One for each unit in stock
+labels-copies-delivered = One for each unit delivered
+labels-media = Print on
+labels-sheet = { $name } (PDF): { $count } per sheet, { $size }
+labels-receipt-printer = Receipt printer
+labels-roll = Label printer: { $size }
+labels-roll-file = ZPL file: { $size }
+labels-start = First free position on the sheet
+labels-start-hint = Count from the top left, row by row. Print the PDF at actual size.
+labels-part = Items
+labels-print = Print
+labels-nothing = There is nothing to print. Items without a fixed price get no label.
+labels-bad-count = That would be { $count } labels. This can print from 1 to { $max } at a time.
+labels-no-font = This register has no font for that printer. Print a PDF instead, or install a font such as Noto Sans.
+labels-batch-changed = Prices or labels have changed since you opened this page, so nothing was done. Print these labels again.
+labels-afterward = Afterward
+labels-done-hint = Once the shelves show these prices, take the labels off the list.
+labels-scan = Scan new labels
+labels-scan-hint = Put a new label on its shelf, then scan its barcode. Its price applies at once.
+labels-not-a-label = This is not the barcode of a guaranteed shelf label. Scan the new label, not the product.
+labels-hung = { $name }: the shelf now says { $price }.
+labels-hung-other = { $name }: the shelf now says { $price }, which is not today's label. Registers will charge no more than that. The item stays on the list.
+labels-held = Registers charge { $price } until the new shelf label is scanned.
+labels-price-waits = { $name } will cost { $price } once its new shelf label is scanned.
+labels-waiting = Waiting for a label
+labels-none-waiting = No price is waiting for its label.
+labels-charged = Charged now
+labels-cost = Cost of waiting
+labels-total-cost = Waiting cost { $amount } in the last { $days } days
+labels-cost-days = Costs are for the last { $days } days.
+labels-store = Store
+labels-reported = As of
+labels-no-guarantee = No store has turned on the shelf price guarantee.
+labels-settings = Guarantee and printer
+labels-settings-saved = The label settings were saved.
+labels-guarantee = Shelf price guarantee
+labels-guarantee-hint = In these categories, registers never charge more than the shelf says. A higher price applies only once its new label is scanned at the shelf. A lower price applies at once.
+labels-printer = Label printer
+labels-printer-hint = Optional: the address of a 203 dpi printer that understands ZPL, such as 192.168.1.60.
+labels-bad-printer = Enter the label printer's network address, such as 192.168.1.60.
+labels-printer-failed = The label printer at { $address } did not accept the labels. Check that it is on and has labels, see what it has printed, and try again.
+labels-print-count = { $count ->
+    [one] Print 1 label
+   *[other] Print { $count } labels
+}
+labels-for-items = { $count ->
+    [one] Labels for 1 item
+   *[other] Labels for { $count } items
+}
+labels-done = { $count ->
+    [one] Mark 1 label as done
+   *[other] Mark { $count } labels as done
+}
+labels-marked = { $count ->
+    [one] 1 label was marked as done.
+   *[other] { $count } labels were marked as done.
+}
+labels-sent = { $count ->
+    [one] 1 label was sent to the printer.
+   *[other] { $count } labels were sent to the printer.
+}
+labels-to-scan = { $count ->
+    [one] 1 item has the shelf price guarantee. Scan its new shelf label once it is up.
+   *[other] { $count } items have the shelf price guarantee. Scan each new shelf label once it is up.
+}
+labels-waiting-count = { $count ->
+    [one] 1 price is waiting for its label
+   *[other] { $count } prices are waiting for their labels
+}
 stock-correct-void = Take back all lines, because they were entered twice or by mistake
 stock-grid = Enter in a grid
 stock-grid-hint = Enter the quantity of each item in units. Leave a cost empty to use the one on the order, or else the last one.

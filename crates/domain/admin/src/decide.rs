@@ -314,6 +314,7 @@ fn authorize(
         | Record::Tax(_)
         | Record::Recall(_)
         | Record::Photo(_)
+        | Record::Label(_)
         | Record::Stock { .. } => Permit::Catalog,
         Record::Employee(_) => Permit::Staff,
         Record::Promotion(_) => Permit::Promotions,
@@ -354,6 +355,7 @@ fn current(
         RecordSection::Promotions => promotions.get(id).cloned().map(Record::Promotion),
         RecordSection::Settings => Some(Record::Settings(state.settings().as_ref().clone())),
         RecordSection::Photos
+        | RecordSection::Labels
         | RecordSection::Stock
         | RecordSection::Recalls
         | RecordSection::Customers => None,

@@ -111,6 +111,7 @@ fn name_with(record: &Record, locale: Locale, item: &dyn Fn(&ItemId) -> String) 
             name: item(&one.item),
         }
         .localize(locale),
+        Record::Label(_) => i18n::label::TITLE.localize(locale).to_owned(),
         Record::Photo(one) => history::Photo {
             name: item(&one.item),
         }

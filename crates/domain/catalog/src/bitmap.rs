@@ -63,7 +63,7 @@ impl Bitmap {
     }
 
     /// Encodes the image as a 1-bit PNG file.
-    fn to_png(&self) -> Vec<u8> {
+    pub fn to_png(&self) -> Vec<u8> {
         let mut file = Vec::new();
         let mut encoder = png::Encoder::new(&mut file, self.width, self.height);
         encoder.set_color(ColorType::Grayscale);

@@ -20,6 +20,7 @@ mod gs1;
 mod identity;
 mod import;
 mod item;
+mod label;
 mod layers;
 mod mail;
 mod matching;
@@ -68,6 +69,7 @@ pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,
     TaxHoliday, TaxId, TaxPart, TaxThreshold,
 };
+pub use label::{LabelSale, ShelfLabel};
 pub use layers::{Layer, LayerWrite, OwnSlot, PublishedSlot, SlotAction, slot_in_effect};
 pub use mail::{MailSecurity, MailServer};
 pub use matching::fold_text;

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use money::UnitPrice;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -46,6 +47,34 @@ const SYMBOLS: [(NetUnit, &[&str]); 11] = [
 ];
 
 impl NetQuantity {
+    /// Returns the price of one standard unit in a package that costs `price`, with that unit. Returns `None` for a
+    /// single piece.
+    ///
+    /// Metric and customary units are never converted. An ounce may be a weight or a volume, and the price per ounce is
+    /// right for both.
+    pub fn unit_price(self, price: UnitPrice) -> Option<(UnitPrice, NetUnit)> {
+        let (unit, parts) = match self.unit {
+            NetUnit::Gram => (NetUnit::Kilogram, 1000),
+            NetUnit::Milliliter => (NetUnit::Liter, 1000),
+            NetUnit::Centiliter => (NetUnit::Liter, 100),
+            NetUnit::Count if self.milli <= 1000 => return None,
+            unit => (unit, 1),
+        };
+
+        // Such small units often cost a few cents, so their prices keep a tenth of a cent.
+        let is_small = matches!(unit, NetUnit::Ounce | NetUnit::FluidOunce | NetUnit::Count);
+        let step = if is_small { 10 } else { 100 };
+        let steps = money::pro_rata(
+            price.hundredths(),
+            parts * 1000,
+            i64::from(self.milli) * step,
+        );
+
+        let rounded =
+            UnitPrice::from_hundredths(steps.checked_mul(step)?, price.ceiling.currency());
+        (steps > 0).then_some((rounded, unit))
+    }
+
     /// Parses a number with up to three decimal places, followed by a unit: `750 ml`, `1,5L` or `12 CT`.
     pub fn parse(text: &str) -> Option<NetQuantity> {
         let text = text.trim().to_lowercase();
@@ -66,10 +95,21 @@ impl NetQuantity {
     }
 }
 
+impl NetUnit {
+    pub fn symbol(self) -> &'static str {
+        let (_, names) = SYMBOLS[self as usize];
+        names[0]
+    }
+}
+
 impl fmt::Display for NetQuantity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (_, names) = SYMBOLS[self.unit as usize];
-        write!(f, "{} {}", f64::from(self.milli) / 1000.0, names[0])
+        write!(
+            f,
+            "{} {}",
+            f64::from(self.milli) / 1000.0,
+            self.unit.symbol()
+        )
     }
 }
 

@@ -54,6 +54,8 @@ pub enum Record {
         cost: Option<money::UnitCost>,
     },
     Photo(crate::ItemPhoto),
+    /// The label on an item's shelf. Only a store writes it.
+    Label(crate::ShelfLabel),
 }
 
 /// The party that has issued a recall. Each has its own record for an item, so neither can lift the other's.
@@ -227,6 +229,21 @@ pub trait Reference {
     /// Returns an item's price at a price book version. The default is for data that never changes.
     fn price_at(&self, item: &Item, _version: BookVersion) -> money::UnitPrice {
         item.exact_price()
+    }
+
+    /// Returns the label that limits an item's price at a price book version. See [`Settings::guarantees`].
+    fn guaranteed_label(&self, _item: &Item, _version: BookVersion) -> Option<crate::ShelfLabel> {
+        None
+    }
+
+    /// Returns the regular price that a register charges at a price book version. It is below [`Reference::price_at`]
+    /// while an increase waits for its label.
+    fn charged_price_at(&self, item: &Item, version: BookVersion) -> money::UnitPrice {
+        let price = self.price_at(item, version);
+        match self.guaranteed_label(item, version) {
+            Some(label) if label.price.hundredths() < price.hundredths() => label.price,
+            _ => price,
+        }
     }
 
     /// Returns whether an item has ever been received or counted. The default is for data that has no stock.

@@ -275,6 +275,14 @@ pub struct Settings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
     pub suppliers: BTreeMap<String, crate::Supplier>,
+    /// The categories whose items never cost more than the label that was last scanned at their shelf.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
+    pub shelf_guarantee: BTreeSet<crate::Category>,
+    /// The address of a 203 dpi ZPL label printer, such as `192.168.1.60`. It is empty if there is none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary).per_store())]
+    pub label_printer: String,
 }
 
 /// The settings that the checkout window receives unchanged. They are part of every view of a lane, so they must be
@@ -639,6 +647,8 @@ impl Default for Settings {
             tiles: BTreeMap::new(),
             categories: BTreeMap::new(),
             suppliers: BTreeMap::new(),
+            shelf_guarantee: BTreeSet::new(),
+            label_printer: String::new(),
         }
     }
 }

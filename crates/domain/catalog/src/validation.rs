@@ -38,6 +38,7 @@ impl Record {
             Record::Recall(Recall { item, .. }) => ("The recall of item", &item.0),
             Record::Stock { item, .. } => ("The stock of item", &item.0),
             Record::Photo(photo) => ("The photo of item", &photo.item.0),
+            Record::Label(label) => ("The label of item", &label.item.0),
             Record::Settings(_) => return "The file".to_owned(),
         };
         format!("{kind} {:.60}", crate::number_in(id))
@@ -69,6 +70,10 @@ impl Record {
                 )?;
                 InvalidData::unless(has_few_parts(&item.selling), "it has too many components")
             }
+            Record::Label(label) => InvalidData::unless(
+                label.price.is_valid() && label.price.hundredths() > 0,
+                "its price is invalid",
+            ),
             Record::Promotion(promotion) => InvalidData::unless(
                 promotion.is_one_section(),
                 "its text is not one section with that id",

@@ -69,6 +69,7 @@ pub use reference::change_set::{
     ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions, missing_record,
 };
 pub use reference::duplicates::Counterpart;
+pub use reference::labels::{LabelPricer, PrintedLabel, WaitingSearch};
 pub use reference::publish::{PUBLICATIONS_KEPT, PublishedFields, StagedPublication};
 pub use reference::slots::PRICES_KEPT;
 pub use reference::undo::{FormOrigin, ReplacedRecord, UndoableChange};

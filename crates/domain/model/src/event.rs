@@ -138,6 +138,9 @@ pub struct LineDetail {
     /// difference is a discount.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lowered_price: Option<Money>,
+    /// Set if the item's shelf label is guaranteed, and may be lower than the price book.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shelf: Option<Box<crate::ShelfTerms>>,
     /// Whether a promotion added this line as a free gift.
     #[serde(skip_serializing_if = "is_default")]
     pub free_gift: bool,

@@ -37,6 +37,7 @@ mod report_sales;
 mod reservation;
 mod returns;
 mod rows;
+mod shelf;
 mod status_change;
 mod stock;
 mod stock_task;
@@ -117,6 +118,7 @@ pub use returns::{
     ReturnBasis, ReturnOrigin, Returner, SoldReceipt, UnreceiptedReturn, unreceipted_refund,
 };
 pub use rows::{Offer, Row, Rows, is_manual_discount, manual_discount_number, rows};
+pub use shelf::{ShelfTerms, WaitingLabel, WaitingLabels};
 pub use status_change::{LaneCondition, LaneContactState, ModeKind, PeerLink, StatusChange};
 pub use stock::{
     COUNT_LANES_MAX, CUSTOM_AMOUNT_ID, ChainStore, CostCause, CostEntry, DEMAND_DAYS,

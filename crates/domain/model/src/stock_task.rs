@@ -118,6 +118,12 @@ pub enum StockTask {
         /// The day on which a delivery arrived or a return left, if it was not today.
         day: Option<BusinessDay>,
     },
+    /// Makes the barcodes of these labels known to all registers, before the labels are printed.
+    RegisterLabels(Vec<catalog::ShelfLabel>),
+    /// Records that these labels are on the shelves. Guaranteed items are left out, because theirs must be scanned.
+    MarkLabels(Vec<catalog::ShelfLabel>),
+    /// Records that the label with this barcode has been scanned at its shelf.
+    HangLabel(catalog::Gtin),
     /// Restates deliveries, returns to suppliers or adjustments.
     Correct(Vec<StockCorrection>),
     /// Compensates for the movements that one task wrote to a lane's journal.

@@ -30,6 +30,20 @@ impl From<Money> for UnitPrice {
 }
 
 impl UnitPrice {
+    /// Returns the price in hundredths of a minor unit, by which prices can be compared.
+    pub fn hundredths(self) -> i64 {
+        self.ceiling.minor().saturating_mul(100) - i64::from(self.excess)
+    }
+
+    /// The inverse of [`UnitPrice::hundredths`].
+    pub fn from_hundredths(hundredths: i64, currency: Currency) -> UnitPrice {
+        let excess = (-hundredths).rem_euclid(100);
+        UnitPrice {
+            ceiling: Money::from_minor(hundredths.saturating_add(excess) / 100, currency),
+            excess: excess as u8,
+        }
+    }
+
     /// The number of decimal places that a price may have in addition to those of its currency.
     const EXTRA_DIGITS: u32 = 2;
     const STEPS_PER_MINOR: i128 = 10_i128.pow(Self::EXTRA_DIGITS);

@@ -7,5 +7,6 @@ pub(crate) mod price;
 pub(crate) mod price_check;
 pub(crate) mod printed_coupons;
 pub(crate) mod reprice;
+pub(crate) mod shelf;
 pub(crate) mod tax;
 pub(crate) mod terms;

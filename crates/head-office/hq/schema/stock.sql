@@ -84,3 +84,12 @@ CREATE TABLE purchase_order (
     PRIMARY KEY (store, id)
 );
 CREATE INDEX purchase_order_news ON purchase_order (store, is_news);
+
+-- A store has a row only while it has the shelf price guarantee.
+-- distributed by store
+CREATE TABLE waiting_labels (
+    store BYTEA NOT NULL,
+    -- A model::WaitingLabels as CBOR.
+    document BYTEA NOT NULL,
+    PRIMARY KEY (store)
+);

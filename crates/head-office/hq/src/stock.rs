@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{ItemCode, ItemId, RecordSection};
 use itertools::Itertools;
 use ledger::StoreId;
-use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
+use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer, WaitingLabels};
 use wire::{
     HQ_STOCK_ORDERS_MAX, HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockReport, HqStockRequest,
     HqStockResponse, HqTopic,
@@ -44,6 +44,16 @@ pub(crate) fn day_totals(
 ) -> Result<Option<StockDayTotals>> {
     let sql = "SELECT totals FROM stock_day WHERE store = $1 AND day = $2";
     tx.decode_opt(sql, params![store, day])
+}
+
+/// Returns the latest report of each store that has the shelf price guarantee.
+pub(crate) fn waiting_labels(tx: &Tx<'_>) -> Result<BTreeMap<StoreId, WaitingLabels>> {
+    let rows = tx.query(
+        "SELECT store, document FROM waiting_labels",
+        params![],
+        |(store, Cbor(labels))| (store, labels),
+    )?;
+    Ok(rows.into_iter().collect())
 }
 
 pub(crate) fn region_of(tx: &Tx<'_>, store: StoreId) -> Result<Option<String>> {
@@ -174,6 +184,20 @@ fn save_report(
         .map(|(day, totals)| params![store, day, Cbor(totals)]);
     tx.execute_each(sql, days)?;
     orders::save_reported(tx, store, &report.orders)?;
+    match &report.labels {
+        Some(labels) if labels.is_guaranteed => {
+            let sql = "INSERT INTO waiting_labels (store, document) VALUES ($1, $2)
+                       ON CONFLICT (store) DO UPDATE SET document = $2";
+            tx.execute(sql, params![store, Cbor(labels)])?;
+        }
+        Some(_) => {
+            _ = tx.execute(
+                "DELETE FROM waiting_labels WHERE store = $1",
+                params![store],
+            )?
+        }
+        None => {}
+    }
 
     for copy in &report.transfers {
         // One unusable transfer must not hold up the store's other data.
@@ -279,10 +303,18 @@ impl HeadOffice {
         if rows > HQ_STOCK_ROWS_MAX
             || report.transfers.len() > HQ_STOCK_TRANSFERS_MAX
             || report.orders.len() > HQ_STOCK_ORDERS_MAX
+            || report
+                .labels
+                .as_ref()
+                .is_some_and(|it| it.labels.len() > WaitingLabels::REPORTED_MAX)
         {
             bail!(Invalid, "the stock report has too many rows");
         }
-        if rows == 0 && report.transfers.is_empty() && report.orders.is_empty() {
+        if rows == 0
+            && report.transfers.is_empty()
+            && report.orders.is_empty()
+            && report.labels.is_none()
+        {
             let (response, confirmed_ms) = self.read(move |tx| report_status(tx, store)).await?;
             let is_fresh = now_ms.saturating_sub(confirmed_ms) < CONFIRM_INTERVAL_MS;
             // Levels that head office may lack must not be confirmed.
@@ -309,6 +341,11 @@ impl HeadOffice {
         day: BusinessDay,
     ) -> Result<Option<StockDayTotals>> {
         self.read(move |tx| day_totals(tx, store, &day)).await
+    }
+
+    /// Returns the latest report of each store that has the shelf price guarantee.
+    pub async fn waiting_labels(&self) -> Result<BTreeMap<StoreId, WaitingLabels>> {
+        self.read(waiting_labels).await
     }
 
     /// Returns a page of the stores that stock an item, ordered by id.

@@ -148,6 +148,8 @@ declare::requests! {
         fn list: StockList { list: StockListKind } -> crate::StockList, Public, [Window, Api];
         /// Moves or counts stock, at most once for each form. This also needs the task's selling permission.
         fn perform: Stock { task: Box<StockTask> } -> Box<StockTaskReply>, Permit::Stock, [Page];
+        /// Prints labels on the receipt printer.
+        fn print_labels: PrintLabels { images: Vec<catalog::Bitmap> } -> (), Permit::Stock, [Page];
     }
 
     /// Changes to reference data, which need no quorum. A page's change is made at most once for each form.

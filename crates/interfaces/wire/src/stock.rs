@@ -36,6 +36,8 @@ pub struct HqStockReport {
     pub days: Vec<(BusinessDay, StockDayTotals)>,
     pub transfers: Vec<StockTransfer>,
     pub orders: Vec<PurchaseOrder>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub labels: Option<Box<model::WaitingLabels>>,
     /// For each day that was closed twice, the lane whose close the store kept. The order of the store's log decides
     /// this, and the journals do not show it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -276,6 +276,7 @@ pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
             .is_some_and(|sold| sold.id == item.id)
     };
 
+    let price = store.charged_price_at(item, store.version());
     let department = store.department(&item.department);
     ItemMatch {
         code: short_codes
@@ -283,8 +284,8 @@ pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
             .unwrap_or_else(|| item.id.exact_code()),
         description: item.description.clone(),
         department: department.map_or_else(|| item.department.0.clone(), |named| named.name),
-        price: format_unit_price(item.exact_price(), item.sold_by, catalog::Locale::default()),
-        unit_price: item.exact_price(),
+        price: format_unit_price(price, item.sold_by, catalog::Locale::default()),
+        unit_price: price,
         unit: item.sold_by,
         archived: item.archived,
         product: None,

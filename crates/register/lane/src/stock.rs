@@ -1,5 +1,6 @@
 //! Answers the requests about stock: price checks, lists, levels in other stores, delivery notes and stock tasks.
 
+mod labels;
 mod tasks;
 
 use std::collections::VecDeque;
@@ -182,6 +183,15 @@ impl request::stock::Handler for Stock {
         }
 
         Ok(list)
+    }
+
+    async fn print_labels(&self, _: &Caller, images: Vec<catalog::Bitmap>) -> Answer<()> {
+        let document = devices::label::receipt_document(images, self.store.locale());
+        let title = self.store.localize(i18n::label::TITLE).to_owned();
+        match self.peripherals.print.print(title, document).await {
+            Ok(_) => Ok(()),
+            Err(error) => Err(LaneProblem::conflict(error.localize(self.store.locale()))),
+        }
     }
 
     async fn perform(&self, caller: &Caller, task: Box<StockTask>) -> Answer<Box<StockTaskReply>> {

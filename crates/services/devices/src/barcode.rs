@@ -1,6 +1,7 @@
 //! Barcode encoding for output formats that have to draw the bars themselves.
 
 use barcoders::sym::code128::Code128;
+use barcoders::sym::ean13::EAN13;
 
 /// The character that selects Code 128 set B in the barcode library.
 const SET_B: char = '\u{181}';
@@ -31,6 +32,16 @@ pub(crate) fn encode_code_128(text: &str) -> Option<Vec<u8>> {
         (digits, rest) => format!("{SET_C}{digits}{SET_B}{rest}"),
     };
     let modules = Code128::new(data).ok()?.encode();
+    let runs = modules.chunk_by(|a, b| a == b);
+    Some(runs.map(|run| run.len() as u8).collect())
+}
+
+/// Encodes a number of up to 13 digits as EAN-13, in the form of [`encode_code_128`].
+pub(crate) fn encode_ean_13(code: catalog::Gtin) -> Option<Vec<u8>> {
+    let modules = EAN13::new(format!("{:012}", code.0 / 10))
+        .ok()
+        .filter(|_| code.fits_ean_13())?
+        .encode();
     let runs = modules.chunk_by(|a, b| a == b);
     Some(runs.map(|run| run.len() as u8).collect())
 }

@@ -5,7 +5,9 @@
 use unicode_width::UnicodeWidthChar as _;
 
 use crate::document::TextRow;
-use crate::{Align, Emphasis};
+use crate::raster::fill_path;
+use crate::typeset::{HanVariant, draw_row, transform_path};
+use crate::{Align, Bitmap, Emphasis};
 
 pub(crate) const DOTS_PER_MM: f32 = 8.0;
 
@@ -87,6 +89,56 @@ pub(crate) struct Canvas {
 }
 
 impl Canvas {
+    /// Adds another canvas, with its corner at a position.
+    pub fn place(&mut self, other: &Canvas, left: u32, top: u32) {
+        let texts = other.texts.iter().cloned();
+        self.texts.extend(texts.map(|it| TextMark {
+            left: it.left + left,
+            baseline: it.baseline + top,
+            ..it
+        }));
+
+        let bars = other.bars.iter();
+        self.bars.extend(bars.map(|it| BarMark {
+            left: it.left + left,
+            top: it.top + top,
+            ..*it
+        }));
+    }
+
+    /// Draws the canvas dot by dot, with the system's fonts.
+    pub fn to_bitmap(&self, (width, height): (u32, u32)) -> Bitmap {
+        let mut path = Vec::new();
+        for text in &self.texts {
+            let (row, columns) = text.to_row();
+            let outlines = draw_row(&row, columns, HanVariant::default());
+            let [left, baseline, column] =
+                [text.left, text.baseline, text.column].map(|dots| dots as f32);
+
+            // Bold text is drawn twice, a little apart.
+            let shifts: &[f32] = if row.emphasis == Emphasis::Bold {
+                &[0.0, 0.08]
+            } else {
+                &[0.0]
+            };
+            for shift in shifts {
+                path.extend(transform_path(&outlines, |x, y| {
+                    (left + (x + shift) * column, baseline - y * column)
+                }));
+            }
+        }
+
+        let mut bitmap = fill_path(path.into_iter(), width, height);
+        for bar in &self.bars {
+            for y in bar.top..height.min(bar.top + bar.height) {
+                for x in bar.left..width.min(bar.left + bar.width) {
+                    bitmap.set_black(x, y);
+                }
+            }
+        }
+        bitmap
+    }
+
     pub fn text(&mut self, (left, baseline): (u32, u32), column: u32, face: Face, text: &str) {
         let text = text.replace(char::is_control, " ");
         if !text.trim().is_empty() {

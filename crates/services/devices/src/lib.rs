@@ -20,6 +20,7 @@ mod document;
 mod escpos;
 mod formats;
 mod html;
+pub mod label;
 mod loopback_server;
 pub mod nexo;
 pub mod pdf;

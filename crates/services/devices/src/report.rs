@@ -163,6 +163,8 @@ impl ReportWriter<'_> {
                 printout::MANUAL_DISCOUNTS.text(self.locale)
             } else if id == model::KeptPrices::PROMOTION_ID {
                 i18n::register::EARLIER_PRICE.text(self.locale)
+            } else if id == model::ShelfTerms::PROMOTION_ID {
+                i18n::register::SHELF_PRICE.text(self.locale)
             } else {
                 display_name(&self.names.promotions, id)
             };

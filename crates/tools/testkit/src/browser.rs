@@ -316,6 +316,25 @@ impl Browser {
         )
     }
 
+    /// Submits the first form on the page with some fields replaced, and returns the file that it answers with.
+    pub fn download(&self, fields: &[(&str, &str)]) -> Vec<u8> {
+        let script = format!(
+            "(async () => {{
+                const form = document.querySelector('main form[method=post]');
+                const body = new URLSearchParams(new FormData(form));
+                for (const [name, value] of {}) body.set(name, value);
+                const response = await fetch(form.action, {{ method: 'POST', body }});
+                if (!response.headers.has('content-disposition')) throw await response.text();
+                return btoa(Array.from(await response.bytes(), (byte) => String.fromCharCode(byte)).join(''));
+            }})()",
+            json!(fields)
+        );
+        let encoded = self.eval(&script);
+        base64::prelude::BASE64_STANDARD
+            .decode(encoded.as_str().expect("a file"))
+            .unwrap()
+    }
+
     fn request(&self, path: &str, options: &str) -> (u64, String) {
         let script = format!(
             "fetch({}, {options}).then(async (it) => [it.status, await it.text()])",

@@ -11,6 +11,7 @@ pub mod display;
 mod files;
 pub mod golden;
 pub mod journals;
+pub mod labels;
 pub mod overrides;
 pub mod postgres;
 pub mod printer;

@@ -48,10 +48,19 @@ pub(crate) fn find(cx: &Cx, records: &SiteRecords) -> Option<FoundCode> {
 /// Renders the field for a code and the camera. The form keeps the parameter named `keep`. If the page
 /// `is_waiting` for a scan, the field has the focus and a camera that was in use starts again.
 pub(crate) fn scanner(cx: &Cx, keep: &str, is_waiting: bool) -> Markup {
+    scanner_form(cx, form::kept(cx, &[keep]), "get", is_waiting)
+}
+
+/// Like [`scanner`], for a page on which each scan changes something.
+pub(crate) fn posting_scanner(cx: &Cx) -> Markup {
+    scanner_form(cx, form::nonce(), "post", true)
+}
+
+fn scanner_form(cx: &Cx, hidden: Markup, method: &str, is_waiting: bool) -> Markup {
     let label = t!(cx, "scan-code");
     html! {
-        form.scanner role="search" action=(cx.path) data-resume[is_waiting && !cx.has("code")] {
-            (form::kept(cx, &[keep]))
+        form.scanner role="search" method=(method) action=(cx.path) data-resume[is_waiting && !cx.has("code")] {
+            (hidden)
             .row {
                 .search {
                     (icon(Icon::ScanBarcode))
@@ -127,7 +136,7 @@ fn page(cx: &Cx) -> PageResult {
             }
             @if let Some(found) = &found {
                 section.card {
-                    .pad { (heading(cx, &records, &found.item)) }
+                    .pad.stack { (heading(cx, &records, &found.item)) (stock::labels::item_actions(cx, &records, &found.item)?) }
                     (figures(cx, &found.item)?)
                 }
                 @if !action.is_empty() {

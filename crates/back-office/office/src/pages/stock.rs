@@ -6,6 +6,7 @@ mod correct;
 pub(crate) mod entry;
 mod grid;
 mod history;
+pub(crate) mod labels;
 mod levels;
 mod orders;
 mod review;
@@ -29,6 +30,8 @@ use crate::widgets::Tint;
 use crate::{
     Access, Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, t,
 };
+
+pub use labels::LabelsInStore;
 
 /// The number of days for which a cost increase or a cash difference is pointed out.
 pub(crate) const RECENT_DAYS: usize = 30;
@@ -140,10 +143,7 @@ impl SiteStock {
             self.items.entry(item).or_default().previous_cost = None;
         }
 
-        for row in deliveries.into_iter().rev() {
-            if row.milli == 0 {
-                self.increases.remove(&row.item);
-            }
+        for row in deliveries.into_iter().rev().filter(|row| row.milli != 0) {
             let Some((from, to)) = row.previous_cost.zip(row.unit_cost) else {
                 continue;
             };
@@ -192,7 +192,7 @@ impl Cx {
 pub(crate) fn routes() -> Vec<PageRoute> {
     use Permit::{Costs, Manage, Reports, Stock, View};
 
-    vec![
+    let mut routes = vec![
         PageRoute::get("/stock", View, levels::page),
         PageRoute::get("/stock/movements", Reports, history::movements),
         PageRoute::get("/stock/value", Costs, history::value),
@@ -235,7 +235,9 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::post("/stock/post", Stock, sheets::post),
         PageRoute::get("/stock/review", Manage, review::page),
         PageRoute::post("/stock/undo", Stock, undo),
-    ]
+    ];
+    routes.extend(labels::routes());
+    routes
 }
 
 pub fn days_before(day: BusinessDay, days: usize) -> BusinessDay {
@@ -330,6 +332,7 @@ fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
         ("/stock", Permit::View, "stock-on-hand"),
         ("/stock/orders", Permit::View, "orders-title"),
         ("/stock/suppliers", Permit::View, "suppliers-title"),
+        ("/stock/labels", Permit::View, "labels-title"),
         ("/stock/movements", Permit::Reports, "stock-movements"),
         ("/stock/value", Permit::Costs, "stock-value"),
         ("/stock/transfers", Permit::View, "stock-transfers"),

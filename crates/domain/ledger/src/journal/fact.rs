@@ -64,6 +64,8 @@ pub enum Fact {
     StockNews(crate::StockNews),
     /// Progress on a count, delivery or transfer that has not been posted yet.
     Worksheet(Box<WorksheetRow>),
+    /// Shelf labels that were printed with barcodes of their own.
+    LabelsPrinted(Vec<crate::PrintedLabel>),
     /// The machine's clock was wrong. It read `machine_ms` when other machines or a person gave the time as
     /// `now_ms`.
     ClockCorrected { machine_ms: u64, now_ms: u64 },

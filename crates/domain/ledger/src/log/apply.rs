@@ -388,6 +388,7 @@ impl Rules<'_> {
             Fact::Decided(decision) => self.apply_decision(lane, entry.seq, decision),
             Fact::StockNews(news) => self.apply_stock_news(*hlc, news),
             Fact::Worksheet(new) => self.apply_worksheet_row(entry, *hlc, new),
+            Fact::LabelsPrinted(labels) => self.record_printed_labels(labels),
             Fact::StatusChanged { .. } | Fact::Audit { .. } | Fact::SellingResumed { .. } => Ok(()),
         }
     }
@@ -402,6 +403,7 @@ impl Rules<'_> {
                 self.check_offers(entry, receipt)?;
                 self.track_serials(entry, receipt)?;
                 self.record_unknown_codes(receipt)?;
+                self.record_wait_costs(receipt)?;
             }
             // The new holder is recorded before the old one is released. Otherwise the escrow record would be
             // deleted in between, and would forget that its supply has shrunk.

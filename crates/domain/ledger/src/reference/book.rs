@@ -365,8 +365,14 @@ impl Rules<'_> {
             changes.truncate(changes.len().div_ceil(2));
         }
 
-        let access = self.log_change_set(lane, set, &changes)?;
-        self.record_replaced(set, &changes)?;
+        // A label is an observation of a shelf, which nobody reviews or undoes.
+        let mut edits = changes.clone();
+        edits.retain(|change| !matches!(change.record, Record::Label(_)));
+        let mut access = None;
+        if !edits.is_empty() || changes.is_empty() || !set.credentials.is_empty() {
+            access = self.log_change_set(lane, set, &edits)?;
+        }
+        self.record_replaced(set, &edits)?;
 
         let conflicts = self.merge_changes(set.id, set.source, &changes)?;
         self.import_stock(set, &changes)?;

@@ -361,6 +361,7 @@ impl StoreView<'_> {
         let (own, stock_import) = self.prepare_changes((records, stated), &edit, id, now_ms)?;
         let mut changes = std::mem::take(&mut edit.published);
         changes.extend(own);
+        changes.extend(self.assumed_labels(&changes)?);
 
         let staff = changes
             .iter()

@@ -547,6 +547,17 @@ impl StoreView<'_> {
             }));
         }
 
+        // The shelf still has the label of the store's own item.
+        let assumed = || {
+            self.settings()
+                .guarantees(own)
+                .then(|| catalog::ShelfLabel::regular(own))
+        };
+        if let Some(label) = self.shelf_label(&own.id)?.or_else(assumed) {
+            let item = item.clone();
+            writes.push(Record::Label(catalog::ShelfLabel { item, ..label }).into());
+        }
+
         let photo = self.photo(&own.id)?;
         if photo.digest.is_some() && self.photo(&item)?.digest.is_none() {
             writes.push(Record::Photo(ItemPhoto { item, ..photo }).into());

@@ -45,6 +45,7 @@ pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
         Record::Settings(_) => (Table::Settings, SETTINGS_KEY),
         Record::Recall(recall) => return Some((Table::Recall, recall.key().into_bytes())),
         Record::Photo(photo) => (Table::Photo, photo.item.0.as_bytes()),
+        Record::Label(label) => (Table::Label, label.item.0.as_bytes()),
         Record::Stock { item, .. } => (Table::Stock, item.0.as_bytes()),
         Record::Customer(_) => return None,
     };
@@ -124,6 +125,7 @@ impl StoreView<'_> {
             RecordSection::Departments => Table::Department,
             RecordSection::Items => Table::Item,
             RecordSection::Photos => Table::Photo,
+            RecordSection::Labels => Table::Label,
             RecordSection::Recalls => Table::Recall,
             RecordSection::Promotions => Table::Promotions,
         };
@@ -144,6 +146,7 @@ impl StoreView<'_> {
             Table::Tax => self.row(table, key)?.map(Record::Tax),
             Table::Employee => self.row(table, key)?.map(Record::Employee),
             Table::Promotions => self.row(table, key)?.map(Record::Promotion),
+            Table::Label => self.row(table, key)?.map(Record::Label),
             Table::Photo => Some(Record::Photo(self.photo(&item())?)),
             Table::Settings => Some(Record::Settings(self.row_or_default(table, key)?)),
             Table::Recall => {
@@ -221,6 +224,12 @@ impl StoreView<'_> {
     /// Returns the item that a code sells. The store's own labels keep their meaning whatever the chain sends.
     pub(crate) fn code_holder(&self, code: &ItemCode) -> Result<Option<ItemId>> {
         let mut claims: Claims = self.row_or_default(Table::Code, code.key())?;
+        if let ItemCode::Gtin(gtin) = code
+            && claims.is_empty()
+            && gtin.is_in_store()
+        {
+            return self.in_store_holder(*gtin);
+        }
         if claims.len() > 1 {
             claims.sort_by_cached_key(|(_, id)| {
                 self.is_own(id) && self.item(id).is_some_and(|it| !it.archived)
@@ -507,6 +516,11 @@ impl Rules<'_> {
                 self.put_record(&new)?;
             }
             self.put_history(&new, &history)?;
+            if let Record::Item(item) = &change.record
+                && item.ean_codes().next().is_none()
+            {
+                self.claim_in_store_code(&item.id, set)?;
+            }
             if let Record::Item(item) = &new {
                 let replaced_by = match &old {
                     Some(Record::Item(old)) => old.replacement(),
@@ -650,6 +664,7 @@ impl Rules<'_> {
             Record::Recall(recall) => self.put_row(table, &key, recall),
             Record::Photo(photo) if photo.digest.is_none() => self.remove_row(table, &key),
             Record::Photo(photo) => self.put_row(table, &key, photo),
+            Record::Label(label) => self.put_row(table, &key, label),
             // A removed promotion keeps its row, because an open cart may pin an earlier version.
             Record::Promotion(promotion) => self.put_row(table, &key, promotion),
             Record::Stock { .. } | Record::Customer(_) => Ok(()),

@@ -8,6 +8,7 @@ pub(crate) mod conflicts;
 pub(crate) mod duplicates;
 mod former_ids;
 mod kept_values;
+pub(crate) mod labels;
 pub(crate) mod merge;
 pub(crate) mod own_terms;
 pub(crate) mod publish;

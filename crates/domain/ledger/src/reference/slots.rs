@@ -19,6 +19,7 @@ use crate::{RecordChange, Revision};
 pub const PRICES_KEPT: usize = 9;
 /// The number of versions to keep of each promotion, for the same reason.
 const PROMOTIONS_KEPT: usize = 16;
+const LABELS_KEPT: usize = 4;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Writer {
@@ -99,6 +100,7 @@ fn versions_kept(record: &Record, field: &str) -> usize {
     match (record, field) {
         (Record::Item(_), Record::PRICE) | (Record::Settings(_), Record::CONFLICTS) => PRICES_KEPT,
         (Record::Promotion(_), _) => PROMOTIONS_KEPT,
+        (Record::Label(_), _) => LABELS_KEPT,
         _ => 1,
     }
 }

@@ -415,6 +415,10 @@ impl Reference for StoreView<'_> {
             .unwrap_or(item.exact_price())
     }
 
+    fn guaranteed_label(&self, item: &Item, version: BookVersion) -> Option<catalog::ShelfLabel> {
+        self.defer_error(self.pinned_label(item, version))?
+    }
+
     fn item(&self, id: &ItemId) -> Option<Item> {
         // One lane may import items while another changes the currency of a new store. Such items cannot be
         // sold until they are imported again.

@@ -136,6 +136,14 @@ pub enum Table {
     AccessLog = 141,
     /// The photos of items, by item id.
     Photo = 170,
+    /// The label on each item's shelf, by item id.
+    Label = 220,
+    /// The items that have no barcode of their own, by in-store code.
+    InStoreCode = 221,
+    /// The labels that were printed with a barcode of their own, by that code.
+    PrintedLabel = 222,
+    /// The money that waiting labels have cost, by day and item.
+    WaitCost = 223,
     /// The latest counts of each item and lot.
     StockCounts = 120,
     /// A ring of pages with the recent movements of each item and lot.
@@ -197,6 +205,8 @@ impl Table {
                 | Table::Settings
                 | Table::Recall
                 | Table::Photo
+                | Table::Label
+                | Table::InStoreCode
                 | Table::Book
                 | Table::RecordHistory
                 | Table::Undo

@@ -243,6 +243,7 @@ pub fn records() -> Vec<Record> {
             issuer: catalog::RecallIssuer::Store,
         }),
         Record::Photo(ItemPhoto::removed("1".into())),
+        Record::Label(crate::stock::printed_label().label),
     ]
 }
 

@@ -31,7 +31,7 @@ use crate::fixtures::{
     DAY, STORE, business_day, card_request, card_transaction, cart_id, fixed_time, lane,
     lane_started, line, line_total, receipt, return_origin, sample_certificate, usd,
 };
-use crate::stock::{NORTH, cost, counted, recorded, shipment, worksheet_line};
+use crate::stock::{NORTH, cost, counted, printed_label, recorded, shipment, worksheet_line};
 
 fn cart() -> CartId {
     cart_id('a', 3)
@@ -264,6 +264,10 @@ fn full_line() -> Line {
     line.price_override = Some(reason("dented tin"));
     line.tax.parts = vec![state_tax()];
     line.detail = LineDetail {
+        shelf: Some(Box::new(model::ShelfTerms {
+            waiting_price: Some(money::Money::from_minor(299, money::Currency::USD)),
+            ..Default::default()
+        })),
         lowered_price: None,
         free_gift: true,
         variant: "Navy, XL".to_owned(),
@@ -1195,6 +1199,7 @@ pub fn facts() -> Vec<Fact> {
             shares: vec![shares()[0].id],
         },
         worksheet_line(),
+        Fact::LabelsPrinted(vec![printed_label()]),
         Fact::StockNews(StockNews {
             stores: [(NORTH, Some("North".to_owned()))].into(),
             transfers: vec![shipment(NORTH, STORE)],

@@ -1,6 +1,7 @@
 //! Tests of counts, costs and transfers.
 
 mod merged;
+mod ordering;
 mod shelf;
 
 use ledger::{
@@ -80,6 +81,26 @@ pub fn recorded(transfer: StockTransfer) -> Event {
         by: "102".into(),
         at: fixed_time(),
     })
+}
+
+pub fn printed_label() -> ledger::PrintedLabel {
+    let price = |minor| money::Money::from_minor(minor, Currency::USD);
+    let label = catalog::ShelfLabel {
+        item: "milk".into(),
+        price: price(249).into(),
+        unit: money::Unit::Each,
+        contents: catalog::NetQuantity::parse("1 l"),
+        deposit: Some(price(10)),
+        sale: Some(catalog::LabelSale {
+            price: price(199),
+            last_day: Some(DAY.to_owned()),
+        }),
+    };
+    ledger::PrintedLabel {
+        code: label.code(0),
+        label,
+        day: business_day(),
+    }
 }
 
 pub fn worksheet_line() -> Fact {

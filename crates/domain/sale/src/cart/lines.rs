@@ -205,7 +205,7 @@ fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> UnitPrice {
     }
 
     let item = ctx.reference.item(&line.item);
-    let regular = item.map(|item| ctx.reference.price_at(&item, cart.book));
+    let regular = item.map(|item| ctx.reference.charged_price_at(&item, cart.book));
     // An open-price item has no regular price, so use the line's current price.
     let regular = regular.filter(|regular| !regular.ceiling.is_zero());
     regular.unwrap_or(line.exact_price())

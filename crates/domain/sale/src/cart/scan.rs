@@ -240,7 +240,11 @@ pub(crate) fn build_line(
     } = found;
     let cart = failpoints::instead("price-not-pinned", None, cart);
     let pinned = cart.map_or(ctx.reference.version(), |cart| cart.book);
-    let regular_price = ctx.reference.price_at(&item, pinned);
+    let regular_price = ctx.reference.charged_price_at(&item, pinned);
+    let shelf = match price.or(typed_price) {
+        None => crate::pricing::shelf::terms(&item, pinned, ctx),
+        Some(_) => None,
+    };
 
     let fixed = fixed.and_then(|fixed| fixed.convert_to(item.sold_by));
     // An item with a price label is sold as one piece at that price, regardless of its unit and quantity.
@@ -287,6 +291,7 @@ pub(crate) fn build_line(
             marks,
             variant: variant.unwrap_or_default(),
             price_excess: unit_price.excess,
+            shelf,
             kit,
             kit_taxes,
             serial_items: serial_items.into_iter().map(|unit| unit.id).collect(),

@@ -19,7 +19,7 @@ use promotions::{
     PromotionVerdict, Shopper, evaluate,
 };
 
-use crate::pricing::{kept_prices, kit_taxes, limits};
+use crate::pricing::{kept_prices, kit_taxes, limits, shelf};
 
 /// Whether promotions can apply to a line.
 fn is_promotable(line: &Line) -> bool {
@@ -176,6 +176,9 @@ pub fn price_cart(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Cur
         })
         .collect();
 
+    totals
+        .promotions
+        .extend(shelf::honor_sale_prices(&mut sold));
     let kept = kept_prices::apply(cart, sold.iter_mut().map(|(_, total)| total));
     totals.promotions.extend(kept);
     kit_taxes::assess_tax(cart, &mut sold, at);

@@ -204,12 +204,13 @@ fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<Un
     let item = reference.item(&line.item)?;
     let has_regular_price = !item.selling.open_price
         && line.quantity.unit() == item.sold_by
-        && line.exact_price() == reference.price_at(&item, cart.book);
+        && line.exact_price() == reference.charged_price_at(&item, cart.book);
 
     let item = reference
         .current_item(&item.id)
         .filter(|it| it.sold_by == item.sold_by && !it.selling.open_price)?;
-    let changed = has_regular_price && item.exact_price() != line.exact_price();
-    let bounded = check_line_cost(line.quantity, item.price, line.deposit).is_ok();
-    (changed && bounded).then_some(item.exact_price())
+    let price = reference.charged_price_at(&item, reference.version());
+    let changed = has_regular_price && price != line.exact_price();
+    let bounded = check_line_cost(line.quantity, price.ceiling, line.deposit).is_ok();
+    (changed && bounded).then_some(price)
 }

@@ -511,7 +511,7 @@ impl Run {
             let stage = self.stage(index, write).await;
             let has_started = write.start_ms(shop.behind_ms) <= now_ms;
             let is_true = match stage {
-                EffectStage::Waiting | EffectStage::Rejected => false,
+                EffectStage::AwaitingLabels | EffectStage::Waiting | EffectStage::Rejected => false,
                 EffectStage::Scheduled => !has_started,
                 EffectStage::InEffect => has_started && dollars == write.dollars,
                 EffectStage::Replaced | EffectStage::Differs => source != Some(write.number),

@@ -31,7 +31,9 @@ pub enum EffectStage {
     Rejected,
     /// The store has applied the publication, but keeps other values.
     Differs,
-    /// The store has not applied the publication yet.
+    /// The store has applied the publication, but charges less until new shelf labels are scanned.
+    AwaitingLabels,
+    /// The store has not applied the publication yet, or has yet to say whether it waits for labels.
     Waiting,
     /// The store will start the publication by its own clock.
     Scheduled,
@@ -97,6 +99,8 @@ struct Recipient {
     applied: u64,
     /// For each scope, whether it has a publication that the store has not applied.
     is_behind: [bool; 3],
+    /// The latest report, if the store has the shelf price guarantee.
+    labels: Option<model::WaitingLabels>,
 }
 
 impl Recipient {
@@ -147,6 +151,40 @@ impl Recipient {
             current.extend(fields.into_iter().map(|field| (write, field)));
         }
         current
+    }
+
+    /// Returns the stage of a publication that has started, if shelf labels may keep it from being in effect.
+    fn label_stage(
+        &self,
+        summary: &PublicationSummary,
+        standing: &slots::Standing,
+        starts_ms: u64,
+    ) -> Option<EffectStage> {
+        let report = self.labels.as_ref()?;
+        let sets_price = |writes: &Vec<ScopedWrite>| {
+            writes
+                .iter()
+                .any(|it| it.write.origin == summary.number && it.record.states(Record::PRICE))
+        };
+        let has_promotions = standing
+            .keys()
+            .any(|key| key.0 == RecordSection::Promotions);
+        if !has_promotions && !standing.values().any(sets_price) {
+            return None;
+        }
+
+        if report.publication < summary.number
+            || (summary.starts_at.is_some() && report.at_ms < starts_ms)
+        {
+            return Some(EffectStage::Waiting);
+        }
+
+        let is_affected = |label: &model::WaitingLabel| {
+            let key = (RecordSection::Items, label.item.0.clone());
+            (label.is_sale && has_promotions) || standing.get(&key).is_some_and(sets_price)
+        };
+        let is_cut = report.count > report.labels.len();
+        (is_cut || report.labels.iter().any(is_affected)).then_some(EffectStage::AwaitingLabels)
     }
 
     fn kept_value(
@@ -204,6 +242,7 @@ impl Recipients {
         let sql = "SELECT scope, max(number) FROM publication_scope GROUP BY scope";
         let latest = BTreeMap::from_iter(tx.fetch::<(String, u64)>(sql, params![])?);
 
+        let mut labels = crate::stock::waiting_labels(tx)?;
         let mut all = Vec::new();
         for target in ScopeStore::all(tx)? {
             let applied = applied.get(&target.store).copied().unwrap_or(0);
@@ -211,6 +250,7 @@ impl Recipients {
                 scopes: target.scopes(),
                 settings: Arc::default(),
                 applied,
+                labels: labels.remove(&target.store),
                 is_behind: target
                     .scopes()
                     .map(|it| latest.get(&it.to_string()) > Some(&applied)),
@@ -304,6 +344,7 @@ impl Recipients {
                 _ if rejections.iter().any(|it| it.0 == id) => EffectStage::Rejected,
                 Some(ms) if ms > now_ms => EffectStage::Scheduled,
                 _ if !differences.is_empty() => EffectStage::Differs,
+                Some(ms) if let Some(stage) = store.label_stage(summary, &standing, ms) => stage,
                 _ => EffectStage::InEffect,
             };
 

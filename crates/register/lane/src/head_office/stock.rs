@@ -83,6 +83,8 @@ struct Reported {
     /// The digest of each order, and the revision at which all were compared.
     orders: BTreeMap<String, u64>,
     orders_revision: Option<u64>,
+    /// The price book version and the minute of the last report on labels, and whether it had a guarantee.
+    labels: Option<(BookVersion, u64, bool)>,
     days: BTreeMap<BusinessDay, StockDayTotals>,
     /// The digest of each transfer.
     transfers: BTreeMap<String, u64>,
@@ -106,9 +108,12 @@ impl Reporter {
     /// Sends a report and journals the news in the response. Returns `None` if the round has to start over.
     async fn send(&mut self, mut report: HqStockReport) -> Option<()> {
         let core = &self.register.sources.core;
-        let has_rows =
-            report.levels.len() + report.days.len() + report.transfers.len() + report.orders.len()
-                > 0;
+        let has_rows = report.levels.len()
+            + report.days.len()
+            + report.transfers.len()
+            + report.orders.len()
+            + usize::from(report.labels.is_some())
+            > 0;
         let accepted = self.tokens;
         let is_first = self.tokens[0] == 0;
 
@@ -299,6 +304,40 @@ impl Reporter {
         Some(())
     }
 
+    /// Reports the waiting labels after every change to the prices, and their cost at most once a minute.
+    async fn report_labels(&mut self, core: &Core) -> Option<()> {
+        let (version, settings) = read(core, |store| Ok((store.version(), store.settings())))?;
+        let now =
+            replica::StoreTime::default().local_time(core.clock.wall_ms(), &settings.time_zone);
+        let is_guaranteed = !settings.shelf_guarantee.is_empty();
+
+        // A store without the guarantee says so once.
+        let state = Some(if is_guaranteed {
+            (version, now.unix_ms / 60_000, true)
+        } else {
+            Default::default()
+        });
+        if self.reported.labels == state {
+            return Some(());
+        }
+
+        let mut search = read(core, |store| ledger::WaitingSearch::new(store, now))?;
+        while read(core, |store| search.advance(store))? {
+            core.clock.sleep(Duration::from_millis(10)).await;
+        }
+        let mut waiting = search.finish();
+        waiting.labels.truncate(model::WaitingLabels::REPORTED_MAX);
+
+        let labels = Some(Box::new(waiting));
+        self.send(HqStockReport {
+            labels,
+            ..HqStockReport::default()
+        })
+        .await?;
+        self.reported.labels = state;
+        Some(())
+    }
+
     /// Reports all changes and fetches any news. Returns the number of pages of items that it read.
     async fn round(&mut self, core: &Core) -> Option<u32> {
         if self.merged != Some(read(core, |store| Ok(store.version()))?)
@@ -322,6 +361,7 @@ impl Reporter {
             self.report_documents(core).await?;
             self.report_orders(core).await?;
         }
+        self.report_labels(core).await?;
         if core.clock.monotonic_time() >= self.confirm_at {
             self.send(HqStockReport {
                 valid_closes: Vec::from_iter(read(core, |store| store.valid_closes())?),

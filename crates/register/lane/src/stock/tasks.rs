@@ -25,8 +25,9 @@ const BATCH_ROWS: usize = 200;
 const BATCH_BYTES: usize = 1024 * 1024;
 
 struct StockDesk<'a> {
+    stock: &'a Stock,
     store: &'a Store,
-    peripherals: &'a peripherals::Peripherals,
+
     caller: &'a OfficeCaller,
     now: LocalTime,
 }
@@ -48,18 +49,24 @@ pub(super) async fn perform(
         | StockTask::Receive { .. } => repeated = StockTaskReply::Started(caller.form.clone()),
         _ => {}
     }
+    // One form can print several files.
+    let is_repeatable = matches!(task, StockTask::RegisterLabels(_));
     let caller = &caller;
     let run = async {
         let now = stock.store.with_context(|_, context| context.now)?;
         StockDesk {
+            stock,
             store: &stock.store,
-            peripherals: &stock.peripherals,
+
             caller,
             now,
         }
         .run(task)
         .await
     };
+    if is_repeatable {
+        return run.await;
+    }
     Ok(stock.access.once(caller, run).await?.unwrap_or(repeated))
 }
 
@@ -73,6 +80,9 @@ fn entered(line: &StockTaskLine) -> EnteredStockLine {
 
 impl StockDesk<'_> {
     async fn run(&self, task: StockTask) -> TaskResult {
+        let author = &self.caller.actor.name;
+        let done = |()| StockTaskReply::Done(None);
+
         match task {
             StockTask::Move(operation, line) => {
                 let events = self.movement(&operation, &line)?;
@@ -112,6 +122,17 @@ impl StockDesk<'_> {
                 zeroes_uncounted,
                 day,
             } => self.post(&sheet, zeroes_uncounted, day).await,
+            StockTask::RegisterLabels(labels) => {
+                self.stock.register_labels(&labels).await.map(done)
+            }
+            StockTask::MarkLabels(labels) => {
+                self.require(Permission::CountStock)?;
+                self.stock.mark_labels(author, &labels).await.map(done)
+            }
+            StockTask::HangLabel(code) => {
+                self.require(Permission::CountStock)?;
+                self.stock.hang_label(author, code).await.map(done)
+            }
             StockTask::Correct(lines) => self.correct(&lines).await,
             StockTask::Undo { lane, first, last } => self.undo(lane, first, last).await,
         }
@@ -256,6 +277,13 @@ impl StockDesk<'_> {
                 return Ok(StockTaskReply::Gone);
             };
             self.require(known.operation.permission())?;
+            // An adjustment that was undone has lost its direction.
+            if known.milli == 0
+                && line.milli != 0
+                && matches!(known.operation, StockOperation::Adjust { .. })
+            {
+                return Ok(StockTaskReply::Gone);
+            }
             if !self
                 .store
                 .view_tentative(|store| store.can_revalue_from(&known.item, known.stamp))?

@@ -110,6 +110,7 @@ pub(crate) fn record_changes(
                     diff.compare_record("stock in thousandths of", &item.0, Some(old), &milli);
                 }
             }
+            Record::Label(_) => {}
             Record::Photo(new) => {
                 let [old, now] = [&store.photo(&new.item)?, new]
                     .map(|photo| json!(photo.digest.map(|it| format!("#{:.6}", it.to_string()))));

@@ -9,6 +9,7 @@
 
 mod address;
 mod connection;
+mod labels;
 
 use std::time::{Duration, Instant};
 use std::{fmt, io};
@@ -25,6 +26,7 @@ use crate::formats::PrintMode;
 use crate::typeset::missing_glyphs;
 use crate::{Document, escpos, missing_characters, star, text};
 use connection::PrinterConnection;
+pub use labels::LabelPrinter;
 
 /// The timeouts for each step of printing.
 #[derive(Clone, Copy, Debug)]

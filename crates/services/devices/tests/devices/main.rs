@@ -1,5 +1,6 @@
 //! Tests of device protocols and printed documents.
 
+mod labels;
 mod nexo;
 mod payments;
 mod printer;

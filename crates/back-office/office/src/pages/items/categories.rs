@@ -26,7 +26,7 @@ pub(crate) fn full_name(records: &SiteRecords, category: &Category) -> String {
 }
 
 /// Counts the items on sale in each category, including those in the categories below it.
-pub(super) fn counts(records: &SiteRecords) -> BTreeMap<Category, usize> {
+pub(crate) fn counts(records: &SiteRecords) -> BTreeMap<Category, usize> {
     let on_sale = records.items.values().filter(|item| !item.archived);
     let direct = on_sale.counts_by(|item| (&item.department, item.selling.subcategory.as_deref()));
 

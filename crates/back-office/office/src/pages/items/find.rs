@@ -85,8 +85,21 @@ pub fn look_up(
     records: &SiteRecords,
     code: &str,
 ) -> Option<(Arc<Item>, Option<ScannedItem>)> {
-    let (item, scanned) = admin::look_up(code.trim(), records, cx.site.now)?;
-    Some((Arc::new(item), scanned))
+    if let Some((item, scanned)) = admin::look_up(code.trim(), records, cx.site.now) {
+        return Some((Arc::new(item), scanned));
+    }
+
+    // Only the ledger knows the barcodes that the store prints itself.
+    let gtin = catalog::Gtin::parse(code)
+        .ok()
+        .filter(|it| it.is_in_store())?;
+    let found = crate::pages::stock::read_ledger(cx, |store| {
+        Ok(catalog::Reference::item_by_code(
+            store,
+            &catalog::ItemCode::Gtin(gtin),
+        ))
+    });
+    Some((Arc::new(found.ok()??), None))
 }
 
 /// Returns the best matches. An archived item is found only by a complete code.

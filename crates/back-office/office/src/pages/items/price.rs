@@ -225,6 +225,11 @@ pub(super) fn submit(cx: &Cx, item: &Item) -> OfficeResult<Option<(String, Saved
         .locale
         .format_price(changed.as_ref().unwrap_or(item).exact_price());
     let message = match starts {
+        None if cx.site.settings.guarantees(item)
+            && changed.as_ref().is_some_and(|new| new.price > item.price) =>
+        {
+            t!(cx, "labels-price-waits", name = name, price = price)
+        }
         None => t!(cx, "items-price-saved", name = name, price = price),
         Some(day) => t!(
             cx,

@@ -33,6 +33,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .two {
             .stack {
                 (overview(cx, &records, &item)?)
+                (crate::pages::stock::labels::item_actions(cx, &records, &item)?)
                 (stock_by_store(cx, &item)?)
                 @if may_edit {
                     @let form = price::price_form(cx, &item, &view_url(cx, &item));
@@ -127,10 +128,16 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
 }
 
 fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
+    let in_store = item.can_be_labeled() && item.ean_codes().next().is_none();
+    let in_store = in_store.then(|| ItemCode::Gtin(item.id.in_store_code()));
     let codes = item.codes.iter().map(ItemCode::to_printed).join(", ");
     let facts = [
         ("items-number", Some(item.id.number().to_owned())),
         ("items-codes", Some(codes)),
+        (
+            "labels-in-store-code",
+            in_store.as_ref().map(ItemCode::to_printed),
+        ),
         (
             "items-department",
             Some(super::categories::full_name(records, &item.category())),

@@ -176,6 +176,9 @@ fn posted(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
         (cx.notice(Tint::Good, "stock-sheet-posted"))
         .row.wrap {
             @if is_correctable { (cx.button(&cx.link_to("/stock/correct", &sheet.id), Icon::Pencil, "stock-correct")) }
+            @if sheet.kind == WorksheetKind::Delivery {
+                (cx.button(&cx.link_with("/stock/labels/print", "sheet", &sheet.id), Icon::Tag, "labels-print-tags"))
+            }
             @if let Some(order) = &sheet.order { (cx.button(&orders::url(cx, order), Icon::FileText, "orders-order")) }
         }
         @if is_correctable { (orders::invoice_form(cx, sheet)?) }

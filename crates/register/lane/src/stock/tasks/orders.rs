@@ -191,7 +191,7 @@ impl StockDesk<'_> {
 
         let settings = self.store.settings()?;
         let to = settings.supplier(&order.supplier).email;
-        let queue = match &self.peripherals.mail {
+        let queue = match &self.stock.peripherals.mail {
             Some(queue) if !settings.mail.server.is_empty() => queue,
             _ => {
                 return Err(LaneProblem::conflict(

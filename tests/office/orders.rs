@@ -1,0 +1,107 @@
+//! Purchase orders, from a supplier's price list to its invoice.
+
+use testkit::browser::Browser;
+
+use super::fixture::{hq_link, lane_link, start_office};
+use super::stock::add_line;
+use crate::common::*;
+
+const ITEMS: &str = "item_id,description,department,price,tax,cost,stock,min_stock,supplier,supplier_code,case_size\n\
+                     K1,Zinc Kettle,Kitchen,30.00,none,10.00,1,8,Cloverlea,ZK-1,6\n\
+                     M1,Zebra Mug,Kitchen,6.00,none,2.00,0,4,Cloverlea,ZM-2,\n";
+
+fn place_order(browser: &Browser) {
+    browser.expect_at("/stock/orders/new?supplier=Cloverlea", "Zinc Kettle");
+    browser.click("css:main form[method=post] button.go");
+    if browser.url().contains("/stock/sheet") {
+        browser.click("Place order");
+    }
+    browser.expect("Zinc Kettle");
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+async fn an_order_arrives_in_parts_and_its_invoice_corrects_the_cost() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let store = start_office(1, false).await;
+    store.lanes[0].import("items", ITEMS).await;
+    browser.open(&lane_link(&store.lanes[0]));
+
+    browser.open("/items/import?purpose=supplier-prices&supplier=Cloverlea");
+    browser.upload("list.csv", b"supplier_code,cost\nZK-1,11.00\n");
+    browser.click("Import these changes");
+
+    place_order(&browser);
+    let order = browser.url();
+    let (_, csv) = browser.fetch(&order.replace("/order?", "/order/csv?"));
+    assert_contains!(
+        csv,
+        "ZK-1,,Zinc Kettle,12,each,2,6,11.00",
+        "ZM-2,,Zebra Mug,4,each,,,2.00"
+    );
+    browser.expect_at("/stock/orders/new?supplier=Cloverlea&all=1", "12");
+
+    browser.open(&order);
+    browser.click("css:form[action*=receive] button");
+    add_line(&browser, "K1", "6");
+    browser.click("Add to stock").expect("Stock was updated.");
+    browser.submit(
+        &[("number", "R-7"), ("total", "72.00")],
+        "css:form[action*=invoice] button",
+    );
+    browser.expect("$6.00");
+
+    browser.click("css:a[href*=correct]");
+    browser.fill("Unit cost", "12");
+    browser.click("css:main button.go");
+    browser.expect_at("/stock?q=zinc", "82.00");
+    browser.expect_at(&order, "12 6 6");
+
+    browser.click("css:form[action*=receive] button");
+    browser.click("css:form[action*=fill] button");
+    browser.click("Add to stock").expect("Stock was updated.");
+    browser.expect_at(&order, "12 12 0");
+    browser.expect_at("/stock/orders", "Received");
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+async fn head_offices_order_that_two_disconnected_registers_receive_raises_an_exception() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let mut store = start_office(2, true).await;
+    store.lanes[0].import("items", ITEMS).await;
+    store.wait_uploaded().await;
+
+    browser.open(&hq_link(&store));
+    let id = store.lanes[0].view().await.store;
+    browser.expect_at(
+        &format!("/stock/orders/new?supplier=Cloverlea&scope=store:{id}"),
+        "1 in stock",
+    );
+    browser
+        .click("css:main form[method=post] button.go")
+        .expect("Zinc Kettle");
+
+    for lane in &store.lanes {
+        browser.open(&lane_link(lane));
+        browser.expect_at("/stock/orders", "Cloverlea");
+    }
+
+    for (awake, asleep) in [(0, 1), (1, 0)] {
+        store.lanes[asleep].kill();
+        store.lanes[awake].restart().await;
+        browser.open(&lane_link(&store.lanes[awake]));
+        browser.open("/stock/orders");
+        browser.click("css:table a");
+        browser.click("css:form[action*=receive] button");
+        add_line(&browser, "K1", "6");
+        browser.click("Add to stock").expect("Stock was updated.");
+    }
+
+    store.lanes[0].restart().await;
+    browser.expect_at("/attention", "Zinc Kettle");
+}
