@@ -69,7 +69,7 @@ pub fn find(
     progress: &mut dyn FnMut(&str) -> Result<()>,
 ) -> Result<FailureCause> {
     ensure!(
-        !scenario.second_store && !scenario.shoppers,
+        !scenario.has_own_customers(),
         "a scenario with shoppers or a second store cannot be halted; use `shrink` instead"
     );
     let first = report.violations.iter().find(|it| !is_omission(it));

@@ -407,6 +407,12 @@ impl SimHeadOffice {
         Ok(number)
     }
 
+    /// Withdraws a publication, unless head office is down or refuses.
+    pub fn withdraw(&self, number: u64) {
+        let actor = PublishRequest::new("head office", Vec::new()).actor;
+        let _ = self.respond(async |db, now_ms| db.withdraw(number, &actor, true, now_ms).await);
+    }
+
     /// Returns all publications. Head office must be running.
     pub fn publications(&self) -> Result<Vec<PublicationSummary>, HqError> {
         let page = self.query(async |db| db.publications(None, 0, 1_000_000).await)?;

@@ -57,6 +57,7 @@ pub mod reduced;
 pub mod scenario;
 mod script;
 mod shelf;
+mod shelf_labels;
 mod shoppers;
 pub mod shrink;
 mod simulation;

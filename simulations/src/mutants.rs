@@ -143,6 +143,28 @@ pub const MUTANTS: &[Mutant] = &[
         4,
         "an older edit that arrives late replaces a newer one",
     ),
+    // The shelf price guarantee.
+    mutant(
+        "first-increase-skips-label",
+        "shelf-labels",
+        40,
+        8,
+        "an item that has no recorded label gets dearer at once",
+    ),
+    mutant(
+        "scan-approves-latest-price",
+        "shelf-labels",
+        40,
+        8,
+        "scanning an outdated label puts the latest price into effect",
+    ),
+    mutant(
+        "sale-label-ends-early",
+        "shelf-labels",
+        40,
+        8,
+        "a sale label is not honored once its promotion is withdrawn",
+    ),
     // Publications from head office.
     mutant(
         "publication-applied-twice",
@@ -992,6 +1014,9 @@ pub const WITNESSES: &[(Check, &str)] = &[
     (Check::MoneyTrail, "exchange-forgets-origin"),
     (Check::CardClearing, "charge-pays-two-sales"),
     (Check::Books, "float-never-returns"),
+    (Check::ShelfPrice, "first-increase-skips-label"),
+    (Check::ShelfPrice, "scan-approves-latest-price"),
+    (Check::ShelfPrice, "sale-label-ends-early"),
     (Check::Stock, "stock-skips-a-line"),
     (Check::Drawer, "change-stays-in-drawer"),
     (Check::HqStatus, "hq-lag-hidden"),
@@ -1044,7 +1069,8 @@ pub const WITNESSES: &[(Check, &str)] = &[
 ];
 
 /// The mutants that CI runs: one from each category, chosen because it is caught quickly.
-pub const QUICK_MUTANTS: [&str; 11] = [
+pub const QUICK_MUTANTS: [&str; 12] = [
+    "scan-approves-latest-price",
     "exchange-forgets-origin",
     "journal-acknowledged-unwritten",
     "vote-not-persisted",

@@ -28,6 +28,7 @@ use crate::faults::spawn_faults;
 use crate::hours::OpeningHours;
 use crate::random::SimRng;
 use crate::scenario::{Cents, Scenario};
+use crate::shelf_labels::LabelRun;
 use crate::shoppers::stores::ShopperRun;
 use crate::steering::RunObserver;
 use crate::store::{CrashKind, LaneSlot, RunCounters, Store};
@@ -265,7 +266,7 @@ impl Run {
         let mut settled_after_ms = None;
         let mut tally = Discrepancies::default();
         match created {
-            Ok(Ok(())) if self.scenario.second_store || self.scenario.shoppers => {
+            Ok(Ok(())) if self.scenario.has_own_customers() => {
                 (settled_after_ms, tally) = self.sell_in_chain().await.unwrap_or_default();
                 self.check_expectations();
             }
@@ -387,7 +388,7 @@ impl Run {
         vec![providers::spawn(hours.run(joined))]
     }
 
-    /// Like [`Run::sell`], but with customers supplied by [`TwoStores`] or [`ShopperRun`]. Faults affect the
+    /// Like [`Run::sell`], but with customers supplied by [`TwoStores`], [`LabelRun`] or [`ShopperRun`]. Faults affect the
     /// first store and head office. Returns how long the first store took to settle, and the results of the
     /// final checks.
     async fn sell_in_chain(&self) -> Option<(Option<u64>, Discrepancies)> {
@@ -408,6 +409,13 @@ impl Run {
                 );
                 shoppers.close().await;
                 return Ok(results);
+            }
+            if self.scenario.shelf_labels {
+                let mut store = LabelRun::open(self.store.clone(), &self.rng).await?;
+                let (until, faults) = self.open_chain(selling);
+                store.work_until(until).await?;
+                self.wait_for_faults(faults).await;
+                return Ok((self.settle().await, store.finish_and_check().await?));
             }
             if self.scenario.bookkeeper {
                 let mut stores = BookkeeperRun::open(self.store.clone(), &self.rng).await?;

@@ -55,6 +55,8 @@ checks! {
         "card clearing equals the terminals' own total";
     Books "P15"
         "the reports and the export, at every lane and at head office, equal a bookkeeper's figures";
+    ShelfPrice "P17"
+        "an item costs no more than the last label that its lane knows, and otherwise what is due";
     Stock "P1"
         "stock equals the shelf, unless a count raced with a sale and a recount was requested";
     Drawer "P1"

@@ -66,7 +66,7 @@ impl HoursSpec {
             scenario.duration.0 <= TRADING_MS_MAX,
             "with [hours], duration is one day's trading and must be at most 20h"
         );
-        if scenario.second_store || scenario.shoppers || scenario.workload.takeovers_permille > 0 {
+        if scenario.has_own_customers() || scenario.workload.takeovers_permille > 0 {
             bail!("[hours] cannot be combined with second_store, shoppers or takeovers");
         }
         Ok(())

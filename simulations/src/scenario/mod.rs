@@ -86,6 +86,7 @@ const FILES: &[(&str, &str)] = scenarios![
     "clock-jump",
     "dead-battery",
     "late-join",
+    "shelf-labels",
     "short-logs",
     "sealed-days",
     "sealed-returns",
@@ -224,6 +225,9 @@ pub struct Scenario {
     /// Whether both stores work through a day whose figures a bookkeeper checks. That replaces the workload.
     #[serde(default, skip_serializing_if = "is_default")]
     pub bookkeeper: bool,
+    /// Whether the store changes prices and labels under the shelf price guarantee. That replaces the workload.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub shelf_labels: bool,
     /// Whether one customer takes a gift card, a voucher, a coupon and a debt to the second store, and the first
     /// store then closes for a while. That replaces the workload.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -451,6 +455,11 @@ impl Default for WorkloadSpec {
 }
 
 impl Scenario {
+    /// Returns whether a run of its own replaces the workload.
+    pub(crate) fn has_own_customers(&self) -> bool {
+        self.second_store || self.shoppers || self.shelf_labels
+    }
+
     /// Returns the default timeouts, with shorter days if `seal_after_s` is set.
     pub fn sealing_timeouts(&self) -> LaneTimeouts {
         let mut timeouts = LaneTimeouts::default();

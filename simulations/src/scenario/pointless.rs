@@ -94,7 +94,7 @@ fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
             "the lanes have no card terminals; set all_tenders = true",
         ),
         (
-            scenario.standalone && (scenario.second_store || scenario.shoppers),
+            scenario.standalone && scenario.has_own_customers(),
             "standalone",
             "second_store and shoppers need a head office",
         ),

@@ -20,7 +20,7 @@ impl Scenario {
             return Ok(());
         }
         ensure!(
-            !self.second_store && !self.shoppers,
+            !self.has_own_customers(),
             "{} has shoppers or a second store, which need the built-in store",
             self.name
         );
