@@ -5,6 +5,7 @@
 
 mod catalog_pages;
 mod history;
+mod purchasing;
 mod stocking;
 
 use std::cell::Cell;
@@ -153,15 +154,19 @@ impl Session {
         Ok(response.text().await?)
     }
 
-    /// Posts a form that must be saved.
-    async fn post(&self, path: &str, media_type: &str, body: Vec<u8>) -> Result<()> {
+    async fn send(&self, path: &str, media_type: &str, body: Vec<u8>) -> Result<reqwest::Response> {
         let request = self
             .client
             .post(self.link.join(path)?)
             .header("cookie", &self.cookie)
             .header("origin", self.link.origin().ascii_serialization())
             .header("content-type", media_type);
-        let status = request.body(body).send().await?.status();
+        Ok(request.body(body).send().await?)
+    }
+
+    /// Posts a form that must be saved.
+    async fn post(&self, path: &str, media_type: &str, body: Vec<u8>) -> Result<()> {
+        let status = self.send(path, media_type, body).await?.status();
         ensure!(status == 303, "{path} returned {status}");
         Ok(())
     }
@@ -260,6 +265,16 @@ async fn measure_store(
         let items = &history.items[..args.photos.min(history.items.len())];
         all.extend(Box::pin(catalog_pages::measure_photos(&mut lane, items, args.scans)).await?);
     }
+
+    print_stage("orders and labels");
+    all.extend(
+        Box::pin(purchasing::measure(
+            &lane,
+            &history.items,
+            args.requests / 5,
+        ))
+        .await?,
+    );
     Ok(all)
 }
 
