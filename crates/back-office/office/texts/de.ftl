@@ -1257,7 +1257,7 @@ orders-start = Neue Bestellung
 orders-new = Neue Bestellung bei { $supplier }
 orders-choose-store = Bestellungen gehören zu einer Filiale. Wählen Sie zuerst eine Filiale.
 orders-suggested = Vorschlag
-orders-lead = Zuzüglich { $days } Tage Lieferzeit.
+orders-lead = Hinzu kommen die Tage bis zur Lieferung: { $days }
 orders-demand = { $sold } verkauft an { $stocked } Tagen mit Bestand = { $daily } pro Tag, × { $days } Tage = { $expected }.
 orders-no-demand = Keine Verkäufe in den letzten sechs Wochen.
 orders-minimum = Zuzüglich Mindestbestand von { $quantity }.

@@ -1258,7 +1258,7 @@ orders-start = New order
 orders-new = New order from { $supplier }
 orders-choose-store = Orders belong to one store. Choose a store first.
 orders-suggested = Suggested
-orders-lead = Plus { $days } days until delivery.
+orders-lead = Days until delivery, which are added: { $days }
 orders-demand = { $sold } sold in { $stocked } days in stock = { $daily } a day, × { $days } days = { $expected }.
 orders-no-demand = No sales in the last six weeks.
 orders-minimum = Plus a minimum stock of { $quantity }.

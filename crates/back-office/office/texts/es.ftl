@@ -1257,7 +1257,7 @@ orders-start = Nuevo pedido
 orders-new = Nuevo pedido a { $supplier }
 orders-choose-store = Cada pedido pertenece a una tienda. Elija primero una tienda.
 orders-suggested = Sugerencia
-orders-lead = Más { $days } días de plazo de entrega.
+orders-lead = Se suman los días hasta la entrega: { $days }
 orders-demand = { $sold } vendidos en { $stocked } días con existencias = { $daily } al día, × { $days } días = { $expected }.
 orders-no-demand = Sin ventas en las últimas seis semanas.
 orders-minimum = Más un stock mínimo de { $quantity }.

@@ -1257,7 +1257,7 @@ orders-start = Nouvelle commande
 orders-new = Nouvelle commande chez { $supplier }
 orders-choose-store = Chaque commande appartient à un magasin. Choisissez d’abord un magasin.
 orders-suggested = Suggestion
-orders-lead = Plus { $days } jours de délai de livraison.
+orders-lead = S’y ajoutent les jours avant la livraison : { $days }
 orders-demand = { $sold } vendus en { $stocked } jours en stock = { $daily } par jour, × { $days } jours = { $expected }.
 orders-no-demand = Aucune vente depuis six semaines.
 orders-minimum = Plus un stock minimum de { $quantity }.

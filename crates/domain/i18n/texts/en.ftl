@@ -1297,6 +1297,7 @@ admin-doubles-employee = People whom a store already has under the same number: 
 admin-keeps-own-record = People who are removed, but can still sign in where a store has another record with that name: { $count } ({ $names }). To remove them there too, choose that store under Staff.
 admin-replaces-chain-promotion = { $ours } has the id { $id }, and replaces head office's { $theirs } in this store. Give it another id to run both.
 admin-counted-since-entry = Items that were counted after they were entered here: { $count }, such as { $name }. Finishing changes their stock on top of that count. If the goods had already moved when they were counted, count them again afterward.
+admin-counted-since-moved = Items that were counted on or after that day: { $count }, such as { $name }. A count includes all goods that are dated before it, so these do not change its result. If they moved after the count, choose a later day than the count’s.
 admin-order-lines = An order needs from 1 to { $max } items.
 admin-beyond-order = Items that were not ordered, or of which there are more than are due: { $count }, such as { $name }. All of them are added to stock.
 admin-above-ordered-cost = Items that cost more than on the order: { $count }, such as { $name }.

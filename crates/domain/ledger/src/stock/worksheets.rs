@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{EmployeeId, ItemId, Reference};
 use itertools::Itertools;
-use model::{LaneId, LocalTime, ShelfCount, SupplierInvoice, WorksheetKind};
+use model::{BusinessDay, LaneId, LocalTime, ShelfCount, SupplierInvoice, WorksheetKind};
 use money::UnitCost;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -95,6 +95,34 @@ impl Worksheet {
             order: None,
             sent: None,
         }
+    }
+
+    /// Returns the moment as of which a delivery or a return counts if it is posted for `day`, or `None` if that is the
+    /// time of posting. Business days start at `hour`.
+    ///
+    /// A worksheet that is posted again keeps its place among the sales and counts since. On an earlier day, the goods
+    /// were there when the last of them was entered. Otherwise, nothing tells the time, and they count from the start.
+    pub fn earlier_moment(
+        &self,
+        lines: &[WorksheetLine],
+        day: BusinessDay,
+        now: LocalTime,
+        hour: u8,
+    ) -> Option<LocalTime> {
+        let is_on_day = |at: &LocalTime| at.business_day_starting_at(hour) == day;
+        if let Some(moved) = self.moved.filter(is_on_day) {
+            return Some(moved);
+        }
+
+        let entered = lines
+            .iter()
+            .filter(|it| !it.is_removed)
+            .map(|it| it.at)
+            .filter(is_on_day);
+        let moment = entered
+            .max_by_key(|at| at.unix_ms)
+            .unwrap_or_else(|| day.start(hour, now));
+        (day < now.business_day_starting_at(hour)).then_some(moment)
     }
 
     /// Returns the name with which the movements of the current round begin.

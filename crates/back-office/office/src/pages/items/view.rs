@@ -129,15 +129,12 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
 
 fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
     let in_store = item.can_be_labeled() && item.ean_codes().next().is_none();
-    let in_store = in_store.then(|| ItemCode::Gtin(item.id.in_store_code()));
+    let in_store = in_store.then(|| format!("{:013}", item.id.in_store_code().0));
     let codes = item.codes.iter().map(ItemCode::to_printed).join(", ");
     let facts = [
         ("items-number", Some(item.id.number().to_owned())),
         ("items-codes", Some(codes)),
-        (
-            "labels-in-store-code",
-            in_store.as_ref().map(ItemCode::to_printed),
-        ),
+        ("labels-in-store-code", in_store),
         (
             "items-department",
             Some(super::categories::full_name(records, &item.category())),

@@ -144,6 +144,20 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     if cx.has_errors() || cx.has(form::DECLINED) {
         return page(cx);
     }
+
+    // A new day can move the goods to the other side of a count.
+    let hour = cx.site.settings.day_starts_at_hour;
+    let redated = all.iter().filter_map(|known| {
+        let line = lines
+            .iter()
+            .find(|it| it.document == known.document && it.day != known.day)?;
+        let earliest_ms = known
+            .stamp
+            .ms
+            .min(line.day.start(hour, cx.site.now).unix_ms);
+        Some((&known.item, known.lot.as_deref(), earliest_ms))
+    });
+    questions.extend(super::sheets::review_dating(cx, &records, redated)?.map(admin::Question));
     if !questions.is_empty() && !cx.is_confirmed() {
         return Err(OfficeError::Question(questions));
     }

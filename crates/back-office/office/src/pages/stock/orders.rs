@@ -1,6 +1,7 @@
 //! Purchase orders: their list, one order with what has arrived for it, and suppliers' invoices.
 
 use catalog::{Permission, RecordId};
+use itertools::Itertools;
 use ledger::{InvoiceCheck, Worksheet, WorksheetLine, WorksheetState};
 use maud::{Markup, html};
 use model::{
@@ -354,7 +355,15 @@ pub(super) fn comparison(
         .column("stock-item")
         .numeric("orders-outstanding")
         .numeric("orders-entered");
-    for line in &order.lines {
+    let extras = WorksheetLine::totals(lines.to_vec()).into_iter();
+    let extras = extras.filter(|it| it.substitutes.is_none() && order.line(&it.item).is_none());
+    let extras = extras.map(|it| it.item).dedup().filter_map(|id| {
+        let mut line = PurchaseOrderLine::new(id);
+        line.describe(records.items.get(&line.item)?, &order.supplier);
+        Some(line)
+    });
+
+    for line in &Vec::from_iter(order.lines.iter().cloned().chain(extras)) {
         let entered = entered_milli(line, lines);
         if entered != line.outstanding_milli() {
             let quantity = |milli| DataCell::quantity(cx, Quantity::from_milli(milli, line.unit));

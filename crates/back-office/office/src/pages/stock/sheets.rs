@@ -438,6 +438,30 @@ pub(super) fn discard(cx: &Cx) -> PageResult {
     confirm(cx, "/stock", "stock-sheet-discarded", &done)
 }
 
+/// Asks before goods are dated to a moment since which they have been counted, because that count then includes them.
+/// Each line is an item, its lot and that moment in Unix milliseconds.
+pub(super) fn review_dating<'a>(
+    cx: &Cx,
+    records: &SiteRecords,
+    lines: impl Iterator<Item = (&'a catalog::ItemId, Option<&'a str>, u64)>,
+) -> OfficeResult<Option<i18n::Note>> {
+    let mut counted = std::collections::BTreeSet::new();
+    for (item, lot, moved_ms) in lines {
+        if read_ledger(cx, |store| store.count_rank_ms(item, lot))? >= moved_ms {
+            counted.insert(item);
+        }
+    }
+
+    let first = counted.first().map(|id| item_name(records, id));
+    Ok(first.map(|name| {
+        i18n::admin::CountedSinceMoved {
+            count: counted.len(),
+            name,
+        }
+        .note()
+    }))
+}
+
 /// Asks before goods are added or taken that an earlier delivery or a later count may include already.
 fn review_posting(
     cx: &Cx,
@@ -454,18 +478,30 @@ fn review_posting(
         return Ok(());
     }
 
-    // Goods that count from an earlier moment are part of any count since, and are not added on top of it.
-    let mut counted = read_ledger(cx, |store| store.counted_since_entry(&sheet.id))?;
-    if sheet.moved.is_some() || day.is_some_and(|day| day < cx.day_at(cx.site.now.unix_ms)) {
-        counted.clear();
-    }
-    let counted = counted.first().map(|id| {
-        i18n::admin::CountedSinceEntry {
-            count: counted.len(),
-            name: item_name(records, id),
+    let lines = load(cx, records)?.1;
+    let hour = cx.site.settings.day_starts_at_hour;
+    let earlier = sheet.earlier_moment(&lines, day.unwrap_or(cx.site.today), cx.site.now, hour);
+    let counted = match earlier {
+        Some(_) if earlier == sheet.moved => None,
+        Some(moment) => review_dating(
+            cx,
+            records,
+            lines
+                .iter()
+                .map(|it| (&it.item, it.lot.as_deref(), moment.unix_ms)),
+        )?,
+        None => {
+            let counted = read_ledger(cx, |store| store.counted_since_entry(&sheet.id))?;
+            let first = counted.first().map(|id| item_name(records, id));
+            first.map(|name| {
+                i18n::admin::CountedSinceEntry {
+                    count: counted.len(),
+                    name,
+                }
+                .note()
+            })
         }
-        .note()
-    });
+    };
 
     let mut received = None;
     if sheet.kind == WorksheetKind::Delivery {
@@ -481,11 +517,7 @@ fn review_posting(
 
     let mut notes = Vec::from_iter(received.into_iter().chain(counted));
     if let Some(order) = orders::order_of(cx, sheet)? {
-        notes.extend(orders::review_delivery(
-            records,
-            &order,
-            &load(cx, records)?.1,
-        ));
+        notes.extend(orders::review_delivery(records, &order, &lines));
     }
 
     let questions = Vec::from_iter(notes.into_iter().map(admin::Question));

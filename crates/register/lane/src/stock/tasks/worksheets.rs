@@ -379,14 +379,14 @@ impl StockDesk<'_> {
             }
         }
 
-        // A worksheet that is posted again keeps its place among the sales and counts since.
         let hour = self.store.settings()?.day_starts_at_hour;
         let day = day.unwrap_or(self.now.business_day_starting_at(hour));
-        let earlier = sheet
-            .moved
-            .filter(|moved| moved.business_day_starting_at(hour) == day);
+        let entered = self
+            .store
+            .view_tentative(|store| store.worksheet_lines(&sheet.id))?;
+        let earlier = sheet.earlier_moment(&entered, day, self.now, hour);
         self.decide(|clerk| {
-            let moved = earlier.unwrap_or_else(|| clerk.moment_on(day));
+            let moved = earlier.unwrap_or(self.now);
             sheet.moved = Some(moved);
             Ok(clerk.post_lines(&sheet.document(), moved, events))
         })

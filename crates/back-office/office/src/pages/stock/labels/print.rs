@@ -167,10 +167,11 @@ impl<'a> Batch<'a> {
 
 fn print_fields(cx: &Cx, batch: &Batch<'_>) -> Markup {
     let is_delivery = batch.delivered_milli.is_some();
+    // A tag shows no sale.
     let has_variants = batch
         .labels
         .iter()
-        .all(|(item, _)| item.product().is_some());
+        .all(|(item, label)| item.product().is_some() && label.sale.is_none());
     let kinds = cx.options(&[("shelf", "labels-shelf"), ("tag", "labels-tags")]);
 
     let mut amounts = cx.options(&[
