@@ -161,6 +161,7 @@ fn try_decide(
     if !request.is_confirmed {
         let mut questions = review::review(actor, &change, &offers, applies_defaults, state);
         questions.extend(review::scheduled::review(&change, &replaced, state).map(Question));
+        questions.extend(review::review_ended_guarantee(&change, &replaced, state));
         questions.extend(review::review_renamed_staff(&change, is_file, state));
         if is_file {
             questions.extend(review::review_ended_terms(&change, state));

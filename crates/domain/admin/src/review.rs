@@ -1317,6 +1317,34 @@ fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
     notes
 }
 
+/// Asks before items stay on sale, but their shelf labels no longer limit their prices. `replaced` has each record that
+/// the change alters, as it is now.
+pub(crate) fn review_ended_guarantee(
+    change: &Change,
+    replaced: &BTreeMap<catalog::RecordKey, Record>,
+    state: &dyn AdminState,
+) -> Option<Question> {
+    let settings = state.settings();
+    let mut ended = change.records.iter().filter_map(|record| {
+        let (Record::Item(new), Record::Item(old)) = (record, replaced.get(&record.key())?) else {
+            return None;
+        };
+        let is_kept = || {
+            settings.guarantees(new) && catalog::ShelfLabel::regular(old).in_unit_of(new).is_some()
+        };
+        (settings.guarantees(old) && !new.archived && !is_kept()).then_some(&new.description)
+    });
+
+    let name = ended.next()?;
+    Some(Question(
+        i18n::admin::GuaranteeEnds {
+            count: ended.count() + 1,
+            name,
+        }
+        .note(),
+    ))
+}
+
 /// Reviews a stock command before a page sends it. See [`sale::stock_review::review_stock`].
 pub fn review_stock(
     item: &Item,

@@ -13,6 +13,8 @@ const ITEM_CODES_START: u64 = 40_000_000_000;
 /// The numbers from here on identify labels instead of items.
 const LABEL_CODES_START: u64 = 49_000_000_000;
 const LABEL_CODES_END: u64 = 50_000_000_000;
+/// A pound in hundred-millionths of a kilogram.
+const POUND_KILOGRAMS_E8: i128 = 45_359_237;
 
 /// The terms that an item's label states. As a [`crate::Record`], it is the label that is on the shelf.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -64,9 +66,30 @@ impl ShelfLabel {
             .map_or(self.price, |sale| sale.price.into())
     }
 
-    /// Returns whether the label's prices can be compared with the item's.
-    pub fn fits(&self, item: &Item) -> bool {
-        self.unit == item.sold_by && self.price.ceiling.currency() == item.price.currency()
+    /// Returns the label with its prices for the unit in which an item is sold, rounded down. Returns `None` if they cannot
+    /// be compared, as with a price per piece and one per pound.
+    pub fn in_unit_of(&self, item: &Item) -> Option<ShelfLabel> {
+        let currency = item.price.currency();
+        let (times, per) = match (self.unit, item.sold_by) {
+            _ if self.price.ceiling.currency() != currency => return None,
+            (Unit::Pound, Unit::Kilogram) => (100_000_000, POUND_KILOGRAMS_E8),
+            (Unit::Kilogram, Unit::Pound) => (POUND_KILOGRAMS_E8, 100_000_000),
+            (own, other) => return (own == other).then(|| self.clone()),
+        };
+        let convert = |price: UnitPrice| {
+            let minor = i64::try_from(i128::from(price.hundredths()) * times / per / 100).ok()?;
+            Some(Money::from_minor(minor, currency))
+        };
+
+        let mut label = ShelfLabel {
+            price: convert(self.price)?.into(),
+            unit: item.sold_by,
+            ..self.clone()
+        };
+        if let Some(sale) = &mut label.sale {
+            sale.price = convert(sale.price.into())?;
+        }
+        Some(label)
     }
 
     /// Returns a barcode for this very label. If another label has it, the next `attempt` gives a different one.

@@ -731,6 +731,7 @@ label-title = Etiketten
 label-unknown = Diese Kasse kennt das nicht als Regaletikett mit Preisgarantie. Drucken Sie das Etikett erneut und scannen Sie seinen Barcode.
 label-too-old = Dieses Etikett wurde vor mehr als 30 Tagen gedruckt, und sein Preis liegt unter dem heutigen. Drucken Sie ein neues.
 admin-guarantee-lowers = Das zuletzt erfasste Etikett von { $name } zeigt weniger als den Verkaufspreis. Betroffene Artikel: { $count }. Die Kassen berechnen diese niedrigeren Preise, bis neue Etiketten gescannt sind.
+admin-guarantee-ends = Artikel, deren Regaletiketten den Preis nicht mehr begrenzen: { $count }, etwa { $name }. Die Kassen können dann mehr verlangen, als am Regal steht. Tauschen Sie diese Etiketten sofort aus.
 printout-label-per-unit = je { $unit }
 printout-label-each = { $price } je Stück
 printout-label-deposit = + { $amount } Pfand

@@ -753,6 +753,7 @@ label-title = Labels
 label-unknown = This is not a guaranteed shelf label that this register knows. Print the label again, and scan its barcode.
 label-too-old = This label was printed more than 30 days ago, and its price is lower than today's. Print a new one.
 admin-guarantee-lowers = The last recorded label of { $name } shows less than its price. Items like this: { $count }. Registers will charge those lower prices until new labels are scanned.
+admin-guarantee-ends = Items whose shelf labels will no longer limit their prices: { $count }, such as { $name }. Registers may then charge more than the shelf says, so replace those labels right away.
 printout-label-per-unit = per { $unit }
 printout-label-each = { $price } each
 printout-label-deposit = + { $amount } deposit

@@ -731,6 +731,7 @@ label-title = Etiquetas
 label-unknown = Esta caja no la reconoce como etiqueta de estante con precio garantizado. Vuelva a imprimir la etiqueta y escanee su código de barras.
 label-too-old = Esta etiqueta se imprimió hace más de 30 días y su precio es inferior al de hoy. Imprima una nueva.
 admin-guarantee-lowers = La última etiqueta registrada de { $name } indica menos que su precio. Artículos afectados: { $count }. Las cajas cobrarán esos precios más bajos hasta que se escaneen etiquetas nuevas.
+admin-guarantee-ends = Artículos cuya etiqueta de estante dejará de limitar el precio: { $count }, como { $name }. Las cajas podrán cobrar más de lo que indica el estante, así que cambie esas etiquetas de inmediato.
 printout-label-per-unit = por { $unit }
 printout-label-each = { $price }/ud.
 printout-label-deposit = + { $amount } depósito

@@ -731,6 +731,7 @@ label-title = Étiquettes
 label-unknown = Cette caisse ne reconnaît pas ce code comme une étiquette de rayon à prix garanti. Réimprimez l’étiquette et scannez son code-barres.
 label-too-old = Cette étiquette a été imprimée il y a plus de 30 jours, et son prix est inférieur à celui du jour. Imprimez-en une nouvelle.
 admin-guarantee-lowers = La dernière étiquette enregistrée de { $name } affiche moins que son prix. Articles concernés : { $count }. Les caisses factureront ces prix plus bas tant que de nouvelles étiquettes ne seront pas scannées.
+admin-guarantee-ends = Articles dont l’étiquette de rayon ne limitera plus le prix : { $count }, comme { $name }. Les caisses pourront facturer plus que le prix affiché. Remplacez ces étiquettes sans attendre.
 printout-label-per-unit = par { $unit }
 printout-label-each = { $price } l’unité
 printout-label-deposit = + { $amount } consigne

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct ShelfTerms {
-    /// The higher regular price that is waiting for its label.
+    /// The price in the price book, if the label holds the line below it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waiting_price: Option<Money>,
     /// The sale price on the label. It applies even if its promotion no longer does.

@@ -110,6 +110,9 @@ pub struct Basket {
     pub reservations: BTreeMap<PromotionId, u32>,
     /// Manual discounts, which are applied after all promotions.
     pub manual: Vec<ManualDiscount>,
+    /// Whether only the promotions apply that a shelf label can state.
+    #[serde(skip)]
+    pub is_for_label: bool,
 }
 
 impl Basket {
@@ -128,6 +131,7 @@ impl Basket {
             tenders: BTreeSet::new(),
             reservations: BTreeMap::new(),
             manual: Vec::new(),
+            is_for_label: false,
         }
     }
 }

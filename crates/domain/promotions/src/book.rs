@@ -78,6 +78,8 @@ pub(crate) struct CompiledPromotion {
     pub coupon: Option<String>,
     /// Whether each further copy of the coupon gives the benefit again.
     pub counts_coupons: bool,
+    /// See [`crate::Promotion::is_plain`].
+    pub is_plain: bool,
     pub tender: Option<String>,
     pub priority: i32,
     /// The pass in which the promotion is applied. Promotions in layer 0 compete for units, and higher layers
@@ -423,7 +425,7 @@ impl CompiledBook {
         Some(&self.find_promotion(promotion)?.limits)
     }
 
-    fn find_promotion(&self, promotion: &PromotionId) -> Option<&CompiledPromotion> {
+    pub(crate) fn find_promotion(&self, promotion: &PromotionId) -> Option<&CompiledPromotion> {
         let found = self.promotions.binary_search_by(|p| p.id.cmp(promotion));
         Some(&self.promotions[found.ok()?])
     }

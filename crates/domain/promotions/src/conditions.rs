@@ -49,7 +49,7 @@ pub(crate) fn unmet_condition(
     let tender = promotion.tender.as_ref();
 
     // Each check is cheap if the promotion does not have that condition, which is the usual case.
-    if !promotion.schedule.is_active(at) {
+    if !promotion.schedule.is_active(at) || (basket.is_for_label && !promotion.is_plain) {
         Some(UnmetCondition::Inactive)
     } else if !matches_audience(&promotion.audience, customer, at)
         || promotion.allowance.is_some() && customer.id.is_none()

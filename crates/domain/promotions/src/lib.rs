@@ -28,6 +28,7 @@ mod purchases;
 mod records;
 mod replay;
 mod rewards;
+mod shelf;
 mod solver;
 mod state;
 mod time;
@@ -62,4 +63,5 @@ pub use model::{
 };
 pub use records::assemble;
 pub use replay::{BasketReplay, ReplayTotals, ReplayedPromotion};
+pub use shelf::ShelfOffer;
 pub use time::{DailyHours, Day, Validity, WallTime, Window};

@@ -12,11 +12,8 @@ use catalog::{
     Settings, ShelfLabel,
 };
 use model::{BusinessDay, LocalTime, Receipt, SaleSite, ShelfTerms, WaitingLabel, WaitingLabels};
-use money::{Money, Quantity, Rounding};
-use promotions::{
-    Basket, BasketLine, BenefitKind, CompiledBook, Day, Promotion, PromotionFile, PromotionId,
-    PromotionLimits, SaleLocation, Shopper, Validity,
-};
+use money::{Money, Rounding};
+use promotions::{CompiledBook, PromotionFile, SaleLocation};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
@@ -40,31 +37,9 @@ pub struct PrintedLabel {
 
 /// Works out what a label must say.
 pub struct LabelPricer {
-    /// The promotions that a label can state.
     book: CompiledBook,
-    last_days: BTreeMap<PromotionId, Option<Day>>,
+
     place: SaleLocation,
-}
-
-/// Returns whether a promotion can reduce single units all day, at every register, and without a limit. The engine
-/// itself leaves out those that need a customer, a coupon or a tender.
-fn is_plain(promotion: &Promotion) -> bool {
-    let when = &promotion.when;
-    let whole_days = Validity {
-        from: when.from,
-        until: when.until,
-        zone: when.zone.clone(),
-        ..Validity::default()
-    };
-    let is_per_unit =
-        |kind: &BenefitKind| matches!(kind, BenefitKind::Unit { .. } | BenefitKind::Prices(_));
-
-    *when == whole_days
-        && promotion.benefits.iter().all(|it| is_per_unit(&it.kind))
-        && promotion.needs.is_empty()
-        && promotion.limits == PromotionLimits::default()
-        && promotion.cap.is_none()
-        && promotion.place.lanes.is_empty()
 }
 
 impl LabelPricer {
@@ -76,46 +51,25 @@ impl LabelPricer {
         if !promotions.is_empty() {
             file = PromotionFile::parse(promotions).map_err(describe)?;
         }
-        file.promotions.retain(is_plain);
 
         Ok(LabelPricer {
             book: CompiledBook::compile(&file, settings.currency).map_err(describe)?,
-            last_days: file
-                .promotions
-                .iter()
-                .map(|it| (it.id.clone(), it.when.until))
-                .collect(),
-            place: SaleLocation {
-                self_checkout: false,
-                ..SaleSite::from_settings(settings, 1).to_location()
-            },
+
+            place: SaleSite::from_settings(settings, 1).to_location(),
         })
     }
 
     /// Returns the label that states an item's price at a moment.
     pub fn label(&self, item: &Item, at: LocalTime) -> ShelfLabel {
-        let mut label = ShelfLabel::regular(item);
-        if self.last_days.is_empty() {
-            return label;
+        let offer = self.book.shelf_offer(item, &self.place, at.into());
+        let sale = offer.map(|it| LabelSale {
+            price: it.price,
+            last_day: it.last_day.map(|day| day.to_date().to_string()),
+        });
+        ShelfLabel {
+            sale,
+            ..ShelfLabel::regular(item)
         }
-
-        let line = BasketLine::for_item(1, item, Quantity::from_milli(1000, item.sold_by));
-        let regular = line.extended;
-        let mut basket = Basket::new(item.price.currency(), vec![line]);
-        basket.place = self.place.clone();
-        let pricing = promotions::evaluate(&self.book, &basket, &Shopper::default(), at.into());
-
-        if !pricing.applied.is_empty() {
-            let ends = pricing
-                .applied
-                .iter()
-                .filter_map(|it| *self.last_days.get(&it.promotion)?);
-            label.sale = Some(LabelSale {
-                price: regular - pricing.total(),
-                last_day: ends.min().map(|day| day.to_date().to_string()),
-            });
-        }
-        label
     }
 
     /// Describes how a guaranteed item's label holds its price back, if it does.
@@ -204,8 +158,8 @@ impl WaitingSearch {
         for shelf in &page {
             if let Some(item) = store.item(&shelf.item)
                 && settings.guarantees(&item)
-                && shelf.fits(&item)
-                && let Some(mut waiting) = self.pricer.waiting(&item, shelf, self.now)
+                && let Some(shelf) = shelf.in_unit_of(&item)
+                && let Some(mut waiting) = self.pricer.waiting(&item, &shelf, self.now)
             {
                 let minor = self.costs.get(&item.id).copied().unwrap_or(0);
                 waiting.cost = Money::from_minor(minor, settings.currency);
@@ -262,7 +216,7 @@ impl StoreView<'_> {
             );
         }
         Ok(match record {
-            Record::Label(label) if label.fits(item) => Some(label),
+            Record::Label(label) => label.in_unit_of(item),
             _ => None,
         })
     }

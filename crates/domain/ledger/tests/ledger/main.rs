@@ -32,6 +32,7 @@ mod returns;
 mod salvage;
 mod samples;
 mod sealing;
+mod shelf_prices;
 mod stock;
 mod takeover;
 mod tentative;

@@ -269,6 +269,7 @@ impl Compiler<'_> {
             place: promotion.place.clone(),
             coupon: promotion.coupon.clone(),
             counts_coupons: false,
+            is_plain: promotion.is_plain(),
             tender: promotion.tender.clone(),
             priority: promotion.priority,
             layer,

@@ -240,10 +240,9 @@ pub(crate) fn build_line(
     } = found;
     let cart = failpoints::instead("price-not-pinned", None, cart);
     let pinned = cart.map_or(ctx.reference.version(), |cart| cart.book);
-    let regular_price = ctx.reference.charged_price_at(&item, pinned);
-    let shelf = match price.or(typed_price) {
-        None => crate::pricing::shelf::terms(&item, pinned, ctx),
-        Some(_) => None,
+    let (regular_price, shelf) = match price.or(typed_price) {
+        None => crate::pricing::shelf::unit_price(&item, cart, pinned, ctx),
+        Some(_) => (ctx.reference.price_at(&item, pinned), None),
     };
 
     let fixed = fixed.and_then(|fixed| fixed.convert_to(item.sold_by));

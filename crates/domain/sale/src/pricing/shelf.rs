@@ -1,39 +1,81 @@
 //! The shelf price guarantee (P17) in a sale.
 //!
-//! A label's regular price limits the line's unit price, so every promotion starts from it. A label's sale price limits
-//! the result of the promotions, so an offer that is still running is not given twice.
+//! A label limits a line's unit price. Multi-buys, coupons and manual discounts therefore work from the price on the
+//! shelf, whether or not its promotion is still running.
 
 use catalog::{BookVersion, Item};
-use model::{Line, LineTotal, PromotionTotal, ShelfTerms};
-use money::{Money, Rounding};
+use model::{Cart, Line, LineTotal, LocalTime, PromotionTotal, SaleSite, ShelfTerms};
+use money::{Money, Rounding, UnitPrice};
 
 use crate::Context;
 
-/// Returns the terms for a line that sells an item at its regular price.
-pub(crate) fn terms(
+/// Returns the unit price of a line that sells an item at its regular price, and the terms of its label.
+pub(crate) fn unit_price(
     item: &Item,
+    cart: Option<&Cart>,
     version: BookVersion,
     ctx: &Context<'_>,
-) -> Option<Box<ShelfTerms>> {
-    let label = ctx.reference.guaranteed_label(item, version)?;
-    let listed = ctx.reference.price_at(item, version);
+) -> (UnitPrice, Option<Box<ShelfTerms>>) {
+    let mut price = ctx.reference.charged_price_at(item, version);
+    let Some(label) = ctx.reference.guaranteed_label(item, version) else {
+        return (price, None);
+    };
 
     let mut terms = ShelfTerms::default();
-    if listed.hundredths() > label.price.hundredths() {
-        terms.waiting_price = Some(listed.ceiling);
-    }
-    if let Some(price) = label.sale_price_on(&ctx.now.business_day().to_string())
+    let at = cart.map_or(ctx.now, |cart| cart.promotion_time(ctx.now));
+    if let Some(promised) = label.sale_price_on(&at.business_day().to_string())
         && !failpoints::is("sale-label-ends-early")
     {
-        terms.sale_price = Some(price);
+        price = price_that_reduces_to(promised, item, price, at, ctx);
+        terms.sale_price = Some(promised);
         terms.discount_name = i18n::register::SHELF_PRICE
             .localize(ctx.locale())
             .to_owned();
     }
-    (terms != ShelfTerms::default()).then(|| Box::new(terms))
+
+    let listed = ctx.reference.price_at(item, version);
+    terms.waiting_price = (listed != price).then_some(listed.ceiling);
+    (
+        price,
+        (terms != ShelfTerms::default()).then(|| Box::new(terms)),
+    )
 }
 
-/// Discounts each line down to the sale price on its label. Tax is not computed yet. Returns the sum of the discounts.
+/// Returns the highest price up to `regular` that today's promotions reduce to at most `promised`. That is `regular`
+/// while the label's promotion runs, and `promised` if no other has taken its place.
+fn price_that_reduces_to(
+    promised: Money,
+    item: &Item,
+    regular: UnitPrice,
+    at: LocalTime,
+    ctx: &Context<'_>,
+) -> UnitPrice {
+    let place = SaleSite::from_settings(&ctx.settings(), ctx.lane_number).to_location();
+    let mut item = item.clone();
+    let mut is_honored = |price: UnitPrice| {
+        item.set_price(price);
+        let offer = ctx.book.shelf_offer(&item, &place, at.into());
+        offer.map_or(price.ceiling, |it| it.price) <= promised
+    };
+    if is_honored(regular) {
+        return regular;
+    }
+
+    let amount = |minor| UnitPrice::from(Money::from_minor(minor, promised.currency()));
+    let (mut honored, mut too_high) = (promised.minor(), regular.ceiling.minor());
+    while too_high - honored > 1 {
+        let middle = honored.midpoint(too_high);
+        if is_honored(amount(middle)) {
+            honored = middle;
+        } else {
+            too_high = middle;
+        }
+    }
+    amount(honored)
+}
+
+/// Discounts each line that still costs more than the sale price on its label, as after a repricing or when a weaker
+/// promotion has priority. Tax is not computed yet. Returns the sum of the discounts.
 pub(crate) fn honor_sale_prices(lines: &mut [(&Line, LineTotal)]) -> Option<PromotionTotal> {
     let discounts = lines.iter_mut().filter_map(|(line, total)| {
         let terms = line.detail.shelf.as_ref()?;
@@ -41,11 +83,13 @@ pub(crate) fn honor_sale_prices(lines: &mut [(&Line, LineTotal)]) -> Option<Prom
             .sale_price?
             .for_quantity(line.quantity, Rounding::HalfUp);
 
-        // Coupons, manual discounts and offers for a whole basket come on top of the price on the shelf.
-        let own = total.promotions.iter().filter(|part| !part.shared);
-        let offered = own.fold(total.extended, |price, part| price - part.amount);
-        let minor = (offered - promised).minor().min(total.net().minor());
-        if minor <= 0 || line.price_override.is_some() {
+        // A line's share of an offer for several lines says nothing about its own price.
+        let is_shared = total
+            .promotions
+            .iter()
+            .any(|part| part.shared && !model::is_manual_discount(&part.promotion));
+        let minor = (total.net() - promised).minor();
+        if minor <= 0 || is_shared || line.price_override.is_some() {
             return None;
         }
 

@@ -478,12 +478,13 @@ fn review_guarantee(cx: &Cx, records: &SiteRecords, new: &Settings) -> OfficeRes
 
     let shelves = shelf_labels(cx)?;
     let is_lowered = |item: &&Arc<Item>| {
-        let is_lower = |it: &ShelfLabel| {
-            it.fits(item) && it.price.hundredths() < item.exact_price().hundredths()
-        };
+        let is_lower = |it: ShelfLabel| it.price.hundredths() < item.exact_price().hundredths();
         new.guarantees(item)
             && !records.settings.guarantees(item)
-            && shelves.get(&item.id).is_some_and(is_lower)
+            && shelves
+                .get(&item.id)
+                .and_then(|it| it.in_unit_of(item))
+                .is_some_and(is_lower)
     };
     let lowered = Vec::from_iter(records.items.values().filter(is_lowered));
 
