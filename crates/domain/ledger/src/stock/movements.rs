@@ -40,6 +40,18 @@ impl Rules<'_> {
     ) -> Result<()> {
         let version = &new.1;
         self.clear_last_unit(&version.item)?;
+
+        // The tentative state also applies entries that were committed first, and then finds their own version.
+        let known = self.row::<RankedMovement>(Table::StockMovement, &version.document)?;
+        if known.as_ref().is_some_and(|it| it.0 == new.0) {
+            let moved = Movement {
+                milli: journaled_milli,
+                journaled_milli,
+                ..quantity_of(version)
+            };
+            return self.move_stock(&moved, books).map(drop);
+        }
+
         self.move_stock(
             &Movement {
                 journaled_milli,
@@ -50,7 +62,7 @@ impl Rules<'_> {
 
         let key = version.document.clone();
         let mut counting = new;
-        if let Some(mut replaced) = self.row::<RankedMovement>(Table::StockMovement, &key)? {
+        if let Some(mut replaced) = known {
             if replaced.0 > counting.0 || failpoints::is("correction-ignored") {
                 std::mem::swap(&mut replaced, &mut counting);
             }
