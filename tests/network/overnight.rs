@@ -45,7 +45,7 @@ async fn costs_and_settlements_survive_a_handover_to_the_lane_that_closed_first(
     let offline = &store.lanes[learner];
     offline.wait_offline().await;
 
-    // The offline sale is made first, but applied last.
+    // The offline sale is made first, and is valued first, although it is applied last.
     offline
         .complete_sale("scan kettle x 9 / risk with gift-card GC-1 / cash")
         .await;
@@ -62,7 +62,7 @@ async fn costs_and_settlements_survive_a_handover_to_the_lane_that_closed_first(
     write_off(online, 1).await;
     let report = format!("/v1/stock-days/{day}");
     let costs = online
-        .wait_for_json(&report, |it| it["cost_of_sales"] == 3000)
+        .wait_for_json(&report, |it| it["cost_of_sales"] == 3491)
         .await;
     online.wait_replicated().await;
     let settled = exceptions(online).await;

@@ -387,7 +387,8 @@ mod tests {
         let elsewhere = all.filter(|name| listed().all(|it| it.name != *name));
         assert_eq!(
             elsewhere.sorted().join(" "),
-            "accounting categories currency permissions receipt_logo role_limits tiles"
+            "accounting categories currency label_printer permissions receipt_logo role_limits \
+             shelf_guarantee suppliers tiles"
         );
     }
 

@@ -28,7 +28,7 @@ const STOCK_NAMES: &str = "Qty on Hand|Stock on Hand|Current Stock|Stock Qty|Sto
     On Hand Quantity|Bestand|Quantité|Existencias|Qty";
 const LOCATED_NAMES: &str =
     "Current Quantity {}|In stock [{}]|Stock {}|{} Qty|inventory_{}|Stock on Hand ({})";
-const UNKNOWN_NAMES: [&str; 5] = ["Aisle", "Notes", "Season", "Lieferant", "Image URL"];
+const UNKNOWN_NAMES: [&str; 5] = ["Aisle", "Notes", "Season", "Regal", "Image URL"];
 const LOCATIONS: [&str; 2] = ["Basement", "Harbor"];
 const DAMAGE: [&str; 4] = ["n.a.", "#REF!", "12..5", "-3 x"];
 

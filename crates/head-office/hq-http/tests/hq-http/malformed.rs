@@ -335,6 +335,9 @@ fn example_body(path: &str) -> Value {
         "/v1/revocations" => json!({ "store": DEPOT, "lane": SIGNING_LANE }),
         "/v1/repudiations" => json!({ "store": DEPOT, "lane": SIGNING_LANE, "from": 1 }),
         "/v1/stores/{store}/region" => json!({ "region": "south" }),
+        "/v1/stores/{store}/purchase-orders" => {
+            json!({ "number": "PO-1", "supplier": "Acme", "lines": [{ "item": "milk", "quantity": "24", "cost": "0.50" }] })
+        }
         "/v1/allocations" => {
             json!({ "warehouse": DEPOT, "days": 1, "stores": [SOUTH], "items": ["milk"] })
         }
