@@ -97,6 +97,11 @@ pub enum StockTask {
         sheet: String,
         lines: Vec<StockTaskLine>,
     },
+    /// Adds lines to a worksheet, and keeps those that it has.
+    Extend {
+        sheet: String,
+        lines: Vec<StockTaskLine>,
+    },
     /// Adds a line to a worksheet. `replaces` removes the earlier lines of the same item and lot.
     Add {
         sheet: String,

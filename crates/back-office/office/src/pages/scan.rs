@@ -220,6 +220,18 @@ fn move_stock(cx: &Cx) -> PageResult {
         }
         _ => return Err(OfficeError::NotFound),
     };
+    let is_free = cx
+        .stock_of(&item)?
+        .cost
+        .is_some_and(|cost| cost.scaled == 0);
+    if is_free && cx.param("do") == "receive" && line.cost.is_none() && !cx.is_confirmed() {
+        let note = i18n::admin::LastCostIsZero {
+            count: 1,
+            name: &item.description,
+        }
+        .note();
+        return Err(OfficeError::Question(vec![admin::Question(note)]));
+    }
     entry::review(cx, &item, &operation, &line)?;
 
     match cx.attempt(

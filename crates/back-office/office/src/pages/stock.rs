@@ -287,7 +287,7 @@ pub(crate) fn fill_worksheet(
     const NAME_CHARS_MAX: usize = 60;
 
     if let Some(sheet) = cx.given("sheet").filter(|_| kind.has_costs()) {
-        cx.perform(StockTask::Set {
+        cx.perform(StockTask::Extend {
             sheet: sheet.clone(),
             lines,
         })?;

@@ -385,33 +385,52 @@ impl StoreView<'_> {
     /// Returns the items on a worksheet that have been counted since they were entered on it, even if that count is
     /// still open. The count may already include them.
     pub fn counted_since_entry(&self, sheet: &str) -> Result<BTreeSet<ItemId>> {
+        let lines = self
+            .worksheet_lines(sheet)?
+            .into_iter()
+            .filter(|it| !it.is_removed);
+        self.counted_since(
+            Vec::from_iter(lines.map(|it| (it.item, it.lot, it.at.unix_ms))),
+            false,
+        )
+    }
+
+    /// Returns the items that have been counted after a moment, even if that count is still open. Each of `places` is
+    /// an item, its lot and that moment in Unix milliseconds. `with_unseen` adds the items that an open full count would
+    /// set to zero.
+    pub fn counted_since(
+        &self,
+        places: Vec<(ItemId, Option<String>, u64)>,
+        with_unseen: bool,
+    ) -> Result<BTreeSet<ItemId>> {
+        let mut counts = self.worksheets()?;
+        counts.retain(|it| it.kind.is_count() && it.state == WorksheetState::Open);
+
         let mut open_counts = BTreeMap::<ItemId, u64>::new();
-        for other in self.worksheets()? {
-            if other.kind.is_count() && other.state == WorksheetState::Open {
-                for line in self
-                    .worksheet_lines(&other.id)?
-                    .into_iter()
-                    .filter(|it| !it.is_removed)
-                {
-                    let latest_ms = open_counts.entry(self.current_id(&line.item)).or_default();
-                    *latest_ms = line.at.unix_ms.max(*latest_ms);
-                }
+        for count in &counts {
+            for line in self
+                .worksheet_lines(&count.id)?
+                .into_iter()
+                .filter(|it| !it.is_removed)
+            {
+                let latest_ms = open_counts.entry(self.current_id(&line.item)).or_default();
+                *latest_ms = line.at.unix_ms.max(*latest_ms);
             }
         }
 
         let mut items = BTreeSet::new();
-        for line in self
-            .worksheet_lines(sheet)?
-            .into_iter()
-            .filter(|it| !it.is_removed)
-        {
-            let posted_ms = self.count_rank_ms(&line.item, line.lot.as_deref())?;
+        for (item, lot, since_ms) in places {
+            let posted_ms = self.count_rank_ms(&item, lot.as_deref())?;
             let open_ms = open_counts
-                .get(&self.current_id(&line.item))
+                .get(&self.current_id(&item))
                 .copied()
                 .unwrap_or(0);
-            if posted_ms.max(open_ms) > line.at.unix_ms {
-                items.insert(line.item);
+            let covers = |count: &Worksheet| {
+                count.at.unix_ms > since_ms
+                    && self.item(&item).is_some_and(|it| count.kind.covers(&it))
+            };
+            if posted_ms.max(open_ms) > since_ms || (with_unseen && counts.iter().any(covers)) {
+                items.insert(item);
             }
         }
         Ok(items)

@@ -44,13 +44,24 @@ pub(super) fn facts_for(
         .take(PurchaseOrder::LINES_MAX)
         .enumerate();
     let mut lines = Vec::from_iter(ordered.map(|(number, line)| {
+        // Head office does not know which items are sold by the piece.
+        let item = resolve(store, &line.item);
+        let is_counted = store
+            .item(&item)
+            .is_some_and(|it| !it.sold_by.is_measured());
+        let pieces_milli = line.ordered_milli.saturating_add(999) / 1000 * 1000;
+
         WorksheetLine {
             sheet: order.id.clone(),
             id: format!("{number:03}"),
-            item: resolve(store, &line.item),
+            item,
             lot: None,
             count: ShelfCount {
-                milli: line.ordered_milli,
+                milli: if is_counted {
+                    pieces_milli
+                } else {
+                    line.ordered_milli
+                },
                 ..ShelfCount::default()
             },
             cost: line

@@ -102,7 +102,8 @@ impl StockDesk<'_> {
             StockTask::EmailOrder(sheet) => self.email_order(&sheet).await,
             StockTask::Receive { order } => self.start_delivery(&order).await,
             StockTask::SetInvoice { sheet, invoice } => self.record_invoice(sheet, invoice).await,
-            StockTask::Set { sheet, lines } => self.set_lines(&sheet, lines).await,
+            StockTask::Set { sheet, lines } => self.set_lines(&sheet, lines, true).await,
+            StockTask::Extend { sheet, lines } => self.set_lines(&sheet, lines, false).await,
             StockTask::Add {
                 sheet,
                 line,

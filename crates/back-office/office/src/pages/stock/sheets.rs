@@ -143,7 +143,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .worksheet {
             .stack { (entry) }
             .stack {
-                @if can_finish { (actions(cx, &sheet, lines.is_empty())) }
+                @if can_finish { (actions(cx, &sheet, &lines)) }
                 (cx.card_with_aside(t!(cx, "stock-lines", count = lines.len()), total, list))
             }
         }
@@ -255,9 +255,20 @@ fn line_form(
     )
 }
 
-fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
+fn actions(cx: &Cx, sheet: &Worksheet, lines: &[WorksheetLine]) -> Markup {
+    let is_empty = lines.is_empty();
     let link = |path| cx.link_to(path, &sheet.id);
-    let day = cx.day_at(sheet.moved.unwrap_or(sheet.at).unix_ms);
+
+    // Goods are proposed for the day on which the last of them was entered.
+    let entered = lines.iter().map(|it| it.at.unix_ms).max();
+    let day = cx.day_at(
+        sheet
+            .moved
+            .map(|it| it.unix_ms)
+            .or(entered)
+            .unwrap_or(sheet.at.unix_ms),
+    );
+
     let label = match &sheet.kind {
         WorksheetKind::Transfer(Fulfill { .. }) if is_empty => Some("stock-decline"),
         WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. }) => Some("stock-post-delivery"),
@@ -445,17 +456,35 @@ pub(super) fn review_dating<'a>(
     records: &SiteRecords,
     lines: impl Iterator<Item = (&'a catalog::ItemId, Option<&'a str>, u64)>,
 ) -> OfficeResult<Option<i18n::Note>> {
-    let mut counted = std::collections::BTreeSet::new();
-    for (item, lot, moved_ms) in lines {
-        if read_ledger(cx, |store| store.count_rank_ms(item, lot))? >= moved_ms {
-            counted.insert(item);
-        }
-    }
+    let places =
+        Vec::from_iter(lines.map(|(item, lot, ms)| (item.clone(), lot.map(str::to_owned), ms)));
+    let counted = read_ledger(cx, |store| store.counted_since(places.clone(), true))?;
 
     let first = counted.first().map(|id| item_name(records, id));
     Ok(first.map(|name| {
         i18n::admin::CountedSinceMoved {
             count: counted.len(),
+            name,
+        }
+        .note()
+    }))
+}
+
+/// Asks about lines that have no cost of their own, and would get that of a free delivery.
+fn review_free_goods(
+    cx: &Cx,
+    records: &SiteRecords,
+    sheet: &Worksheet,
+    lines: &[WorksheetLine],
+) -> OfficeResult<Option<i18n::Note>> {
+    let mut free = Vec::from_iter(lines.iter().filter(|it| it.cost.is_none()).cloned());
+    read_ledger(cx, |store| store.fill_in_costs(sheet, &mut free))?;
+    free.retain(|line| line.cost.is_some_and(|cost| cost.scaled == 0));
+
+    let first = free.first().map(|line| item_name(records, &line.item));
+    Ok(first.map(|name| {
+        i18n::admin::LastCostIsZero {
+            count: free.len(),
             name,
         }
         .note()
@@ -516,6 +545,7 @@ fn review_posting(
     }
 
     let mut notes = Vec::from_iter(received.into_iter().chain(counted));
+    notes.extend(review_free_goods(cx, records, sheet, &lines)?);
     if let Some(order) = orders::order_of(cx, sheet)? {
         notes.extend(orders::review_delivery(records, &order, &lines));
     }

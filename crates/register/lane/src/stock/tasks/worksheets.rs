@@ -232,7 +232,12 @@ impl StockDesk<'_> {
         Ok(StockTaskReply::Done(undo))
     }
 
-    pub(super) async fn set_lines(&self, id: &str, lines: Vec<StockTaskLine>) -> TaskResult {
+    pub(super) async fn set_lines(
+        &self,
+        id: &str,
+        lines: Vec<StockTaskLine>,
+        replaces: bool,
+    ) -> TaskResult {
         let Some(sheet) = self
             .sheet(id, WorksheetState::Open)?
             .filter(|it| it.kind.has_costs())
@@ -244,7 +249,7 @@ impl StockDesk<'_> {
             .store
             .view_tentative(|store| store.worksheet_lines(id))?;
         let items = BTreeSet::from_iter(lines.iter().map(|line| line.item.clone()));
-        replaced.retain(|old| !old.is_removed && items.contains(&old.item));
+        replaced.retain(|old| replaces && !old.is_removed && items.contains(&old.item));
 
         let mut facts = Vec::new();
         for (number, mut line) in lines
