@@ -104,7 +104,9 @@ impl LabelRun {
             .lane
             .store
             .view_tentative(|store| Ok(Settings::clone(&store.settings())))?;
-        settings.shelf_guarantee.insert(Category::parse(GUARANTEED));
+        settings
+            .shelf_guarantee
+            .insert(Category::parse(GUARANTEED), true);
 
         for records in [
             items(0..ITEM_COUNT / 2).chain([department]).collect(),

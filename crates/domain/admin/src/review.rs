@@ -1330,7 +1330,9 @@ pub(crate) fn review_ended_guarantee(
             return None;
         };
         let is_kept = || {
-            settings.guarantees(new) && catalog::ShelfLabel::regular(old).in_unit_of(new).is_some()
+            settings
+                .binding_label(new, &catalog::ShelfLabel::regular(old))
+                .is_some()
         };
         (settings.guarantees(old) && !new.archived && !is_kept()).then_some(&new.description)
     });

@@ -20,7 +20,7 @@ use crate::{
 pub type RecordField = Cow<'static, str>;
 
 /// The settings that are tables. Each entry is a field of its own, such as `permissions.no-sale`.
-const SETTING_TABLES: [&str; 13] = [
+const SETTING_TABLES: [&str; 14] = [
     "accounting",
     "categories",
     "mail",
@@ -29,6 +29,7 @@ const SETTING_TABLES: [&str; 13] = [
     "permissions",
     "points",
     "role_limits",
+    "shelf_guarantee",
     "suppliers",
     "tenders",
     "tiers",

@@ -6,7 +6,7 @@
 use money::{Money, Unit, UnitPrice};
 use serde::{Deserialize, Serialize};
 
-use crate::{Gtin, Item, ItemId, NetQuantity, Settings};
+use crate::{Category, Gtin, Item, ItemId, NetQuantity, Settings};
 
 /// The first number with the prefix 04, without its check digit.
 const ITEM_CODES_START: u64 = 40_000_000_000;
@@ -20,6 +20,8 @@ const POUND_KILOGRAMS_E8: i128 = 45_359_237;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShelfLabel {
     pub item: ItemId,
+    /// The category whose shelf the label is for.
+    pub category: Category,
     /// The regular price of one `unit`.
     pub price: UnitPrice,
     pub unit: Unit,
@@ -37,6 +39,8 @@ pub struct LabelSale {
     pub price: Money,
     /// The last calendar day as an ISO 8601 date, if the sale has an end.
     pub last_day: Option<String>,
+    /// The ids of the promotions that give the price.
+    pub promotions: Vec<String>,
 }
 
 impl ShelfLabel {
@@ -44,6 +48,7 @@ impl ShelfLabel {
     pub fn regular(item: &Item) -> ShelfLabel {
         ShelfLabel {
             item: item.id.clone(),
+            category: item.category(),
             price: item.exact_price(),
             unit: item.sold_by,
             contents: item.selling.net_quantity,
@@ -143,9 +148,34 @@ impl Item {
 }
 
 impl Settings {
-    /// Returns whether an item never costs more than its shelf label says.
+    pub fn guaranteed_categories(&self) -> impl Iterator<Item = &Category> {
+        self.shelf_guarantee
+            .iter()
+            .filter(|it| *it.1)
+            .map(|it| it.0)
+    }
+
+    pub fn has_guarantee(&self) -> bool {
+        self.guaranteed_categories().next().is_some()
+    }
+
+    /// Returns whether an item is in a category whose labels must be scanned.
     pub fn guarantees(&self, item: &Item) -> bool {
-        item.can_be_labeled() && self.shelf_guarantee.iter().any(|it| it.contains(item))
+        item.can_be_labeled() && self.guaranteed_categories().any(|it| it.contains(item))
+    }
+
+    /// Returns the label on an item's shelf in the item's unit, if it limits the price. A label on a guaranteed shelf
+    /// does so until it is replaced, even if its item has moved to another category.
+    pub fn binding_label(&self, item: &Item, label: &ShelfLabel) -> Option<ShelfLabel> {
+        let is_on_guaranteed_shelf = || {
+            label
+                .category
+                .lineage()
+                .any(|it| self.shelf_guarantee.get(&it) == Some(&true))
+        };
+        let is_binding =
+            self.guarantees(item) || (item.can_be_labeled() && is_on_guaranteed_shelf());
+        is_binding.then(|| label.in_unit_of(item))?
     }
 }
 

@@ -275,10 +275,10 @@ pub struct Settings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
     pub suppliers: BTreeMap<String, crate::Supplier>,
-    /// The categories whose items never cost more than the label that was last scanned at their shelf.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    /// The categories whose items never cost more than the label that was last scanned at their shelf, each with `true`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary))]
-    pub shelf_guarantee: BTreeSet<crate::Category>,
+    pub shelf_guarantee: BTreeMap<crate::Category, bool>,
     /// The address of a 203 dpi ZPL label printer, such as `192.168.1.60`. It is empty if there is none.
     #[serde(skip_serializing_if = "String::is_empty")]
     #[schemars(transform = setting(Group::Unlisted, Protection::Ordinary).per_store())]
@@ -647,7 +647,7 @@ impl Default for Settings {
             tiles: BTreeMap::new(),
             categories: BTreeMap::new(),
             suppliers: BTreeMap::new(),
-            shelf_guarantee: BTreeSet::new(),
+            shelf_guarantee: BTreeMap::new(),
             label_printer: String::new(),
         }
     }

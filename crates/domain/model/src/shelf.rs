@@ -34,8 +34,10 @@ pub struct WaitingLabel {
     pub charged: UnitPrice,
     /// The price on the new label.
     pub due: UnitPrice,
-    /// Whether the label on the shelf promises a sale that has been ended or reduced.
-    pub is_sale: bool,
+    /// Whether the regular price has risen above the label's.
+    pub is_raised: bool,
+    /// The ids of the label's promotions, if its sale has been ended or reduced.
+    pub promotions: Vec<String>,
     /// The item's part of [`WaitingLabels::cost`].
     pub cost: Money,
 }

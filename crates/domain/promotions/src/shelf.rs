@@ -9,11 +9,12 @@ use crate::{
 };
 
 /// The price that every customer pays for one unit, because of promotions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShelfOffer {
     pub price: Money,
     /// The last day of the promotion that ends first.
     pub last_day: Option<Day>,
+    pub promotions: Vec<String>,
 }
 
 impl Promotion {
@@ -63,6 +64,11 @@ impl CompiledBook {
         (!pricing.applied.is_empty()).then(|| ShelfOffer {
             price: regular - pricing.total(),
             last_day: ends.min(),
+            promotions: pricing
+                .applied
+                .iter()
+                .map(|it| it.promotion.0.clone())
+                .collect(),
         })
     }
 }

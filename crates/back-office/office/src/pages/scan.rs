@@ -136,7 +136,7 @@ fn page(cx: &Cx) -> PageResult {
             }
             @if let Some(found) = &found {
                 section.card {
-                    .pad.stack { (heading(cx, &records, &found.item)) (stock::labels::item_actions(cx, &records, &found.item)?) }
+                    .pad.stack { (heading(cx, &records, &found.item)) (stock::labels::item_actions(cx, &found.item)?) }
                     (figures(cx, &found.item)?)
                 }
                 @if !action.is_empty() {

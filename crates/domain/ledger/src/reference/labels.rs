@@ -65,6 +65,7 @@ impl LabelPricer {
         let sale = offer.map(|it| LabelSale {
             price: it.price,
             last_day: it.last_day.map(|day| day.to_date().to_string()),
+            promotions: it.promotions,
         });
         ShelfLabel {
             sale,
@@ -92,7 +93,11 @@ impl LabelPricer {
             description: model::truncate_text(&item.description),
             charged: promised.map_or(offered, Into::into),
             due: self.label(item, now).shown_price(),
-            is_sale: promised.is_some(),
+            is_raised,
+            promotions: promised
+                .and(shelf.sale.as_ref())
+                .map(|it| it.promotions.clone())
+                .unwrap_or_default(),
             cost: Money::zero(item.price.currency()),
         })
     }
@@ -110,7 +115,7 @@ pub struct WaitingSearch {
 impl WaitingSearch {
     pub fn new(store: &StoreView<'_>, now: LocalTime) -> Result<WaitingSearch> {
         let settings = store.settings();
-        let is_guaranteed = !settings.shelf_guarantee.is_empty();
+        let is_guaranteed = settings.has_guarantee();
         let promotions = if is_guaranteed {
             store.promotions_at(store.version())?
         } else {
@@ -157,8 +162,7 @@ impl WaitingSearch {
         let settings = store.settings();
         for shelf in &page {
             if let Some(item) = store.item(&shelf.item)
-                && settings.guarantees(&item)
-                && let Some(shelf) = shelf.in_unit_of(&item)
+                && let Some(shelf) = settings.binding_label(&item, shelf)
                 && let Some(mut waiting) = self.pricer.waiting(&item, &shelf, self.now)
             {
                 let minor = self.costs.get(&item.id).copied().unwrap_or(0);
@@ -198,7 +202,8 @@ impl StoreView<'_> {
         item: &Item,
         version: BookVersion,
     ) -> Result<Option<ShelfLabel>> {
-        if !self.settings().guarantees(item) {
+        let settings = self.settings();
+        if !settings.has_guarantee() {
             return Ok(None);
         }
         let Some(mut record) = self.shelf_label(&item.id)?.map(Record::Label) else {
@@ -216,7 +221,7 @@ impl StoreView<'_> {
             );
         }
         Ok(match record {
-            Record::Label(label) => label.in_unit_of(item),
+            Record::Label(label) => settings.binding_label(item, &label),
             _ => None,
         })
     }
@@ -237,12 +242,12 @@ impl StoreView<'_> {
             Some(Record::Settings(settings)) => settings.into(),
             _ => before.clone(),
         };
-        if after.shelf_guarantee.is_empty() {
+        if !after.has_guarantee() {
             return Ok(Vec::new());
         }
 
         let mut labels = BTreeMap::new();
-        if !after.shelf_guarantee.is_subset(&before.shelf_guarantee) {
+        if after.shelf_guarantee != before.shelf_guarantee {
             self.each_item(&mut |item| {
                 if after.guarantees(item) {
                     labels.insert(item.id.clone(), ShelfLabel::regular(item));

@@ -1,6 +1,6 @@
 //! What a customer pays under the shelf price guarantee (P17), whatever has happened since the label was scanned.
 
-use catalog::{Category, Item, PromotionRecord, Record, Reference, Role};
+use catalog::{Item, PromotionRecord, Record, Reference, Role};
 use ledger::LabelPricer;
 use model::{LocalTime, Register};
 use money::{Rate, Unit};
@@ -48,8 +48,7 @@ fn promotions(text: &str) -> Vec<Record> {
 /// Returns a store whose shelf says that 4.60 eggs cost 2.30 until tomorrow.
 fn store_with_label(eggs: Item) -> TestStore {
     let mut store = TestStore::with_lanes("a");
-    let guarantee =
-        settings(|it| it.shelf_guarantee = [Category::new(&eggs.department, None)].into());
+    let guarantee = settings(|it| it.shelf_guarantee = [(eggs.category(), true)].into());
     let untaxed = Record::Tax(tax(&eggs.tax.0, "None", Rate::ZERO));
     store.change_records(vec![
         guarantee,
@@ -104,6 +103,10 @@ fn a_sale_label_is_worth_the_same_whatever_becomes_of_its_promotion() {
             "percent_off = 50\nlimit = { basket = 1 }\ntiers = ['gold']",
         )),
         vec![Record::Item(eggs(900))],
+        vec![Record::Item(Item {
+            department: "other".into(),
+            ..eggs(900)
+        })],
     ];
 
     for fate in fates {

@@ -87,6 +87,7 @@ pub fn printed_label() -> ledger::PrintedLabel {
     let price = |minor| money::Money::from_minor(minor, Currency::USD);
     let label = catalog::ShelfLabel {
         item: "milk".into(),
+        category: catalog::Category::parse("dairy"),
         price: price(249).into(),
         unit: money::Unit::Each,
         contents: catalog::NetQuantity::parse("1 l"),
@@ -94,6 +95,7 @@ pub fn printed_label() -> ledger::PrintedLabel {
         sale: Some(catalog::LabelSale {
             price: price(199),
             last_day: Some(DAY.to_owned()),
+            promotions: vec!["flyer".to_owned()],
         }),
     };
     ledger::PrintedLabel {

@@ -153,38 +153,35 @@ impl Recipient {
         current
     }
 
-    /// Returns the stage of a publication that has started, if shelf labels may keep it from being in effect.
+    /// Returns the stage of a publication that has started, if shelf labels may keep it from being in effect. `priced`
+    /// has the items and promotions that it sets or withdraws, and `is_current` says whether it still decides one.
     fn label_stage(
         &self,
         summary: &PublicationSummary,
-        standing: &slots::Standing,
+        priced: &BTreeSet<RecordKey>,
+        is_current: &dyn Fn(&RecordKey) -> bool,
         starts_ms: u64,
     ) -> Option<EffectStage> {
-        let report = self.labels.as_ref()?;
-        let sets_price = |writes: &Vec<ScopedWrite>| {
-            writes
-                .iter()
-                .any(|it| it.write.origin == summary.number && it.record.states(Record::PRICE))
-        };
-        let has_promotions = standing
-            .keys()
-            .any(|key| key.0 == RecordSection::Promotions);
-        if !has_promotions && !standing.values().any(sets_price) {
-            return None;
-        }
-
+        let report = self.labels.as_ref().filter(|_| !priced.is_empty())?;
         if report.publication < summary.number
             || (summary.starts_at.is_some() && report.at_ms < starts_ms)
         {
             return Some(EffectStage::Waiting);
         }
 
-        let is_affected = |label: &model::WaitingLabel| {
-            let key = (RecordSection::Items, label.item.0.clone());
-            (label.is_sale && has_promotions) || standing.get(&key).is_some_and(sets_price)
-        };
+        let mut held = report.labels.iter().flat_map(|label| {
+            let item = label
+                .is_raised
+                .then(|| (RecordSection::Items, label.item.0.clone()));
+            let promotions = label
+                .promotions
+                .iter()
+                .map(|id| (RecordSection::Promotions, id.clone()));
+            promotions.chain(item)
+        });
         let is_cut = report.count > report.labels.len();
-        (is_cut || report.labels.iter().any(is_affected)).then_some(EffectStage::AwaitingLabels)
+        (is_cut || held.any(|key| priced.contains(&key) && is_current(&key)))
+            .then_some(EffectStage::AwaitingLabels)
     }
 
     fn kept_value(
@@ -303,6 +300,24 @@ impl Recipients {
             *previous > 0 || ids.is_empty() || keys.iter().any(|it| ids.contains(&it.1))
         });
 
+        let is_withdrawal = matches!(summary.purpose, PublicationPurpose::Withdrawal { .. });
+        let mut priced = BTreeSet::new();
+        if (is_withdrawal || !keys.is_empty()) && self.0.iter().any(|it| it.labels.is_some()) {
+            let sets_price = |it: &ScopedWrite| {
+                it.key.0 == RecordSection::Promotions || it.record.states(Record::PRICE)
+            };
+            let is_priced = |it: &ScopedWrite| {
+                sets_price(it) || (is_withdrawal && it.key.0 == RecordSection::Items)
+            };
+            priced.extend(
+                summary
+                    .writes(tx)?
+                    .into_iter()
+                    .filter(is_priced)
+                    .map(|it| it.key),
+            );
+        }
+
         let mut effects = Vec::new();
         for store in self
             .0
@@ -337,6 +352,14 @@ impl Recipients {
             // A store that has moved receives its region's earlier values in a publication of its own.
             let may_have_moved =
                 widest == Some(Layer::Region) && store.is_behind[Layer::Store as usize];
+            let is_current = |key: &RecordKey| {
+                let slots = store.slots(key, &standing, &own);
+                let fields = store.current_fields(&slots, number, now_ms);
+                is_withdrawal
+                    || fields
+                        .iter()
+                        .any(|(_, field)| [Record::PRICE, Record::WHOLE].contains(&&**field))
+            };
             let stage = match starts_ms {
                 _ if store.applied < number || may_have_moved => EffectStage::Waiting,
                 None if !keys.is_empty() && store.is_behind.contains(&true) => EffectStage::Waiting,
@@ -344,8 +367,9 @@ impl Recipients {
                 _ if rejections.iter().any(|it| it.0 == id) => EffectStage::Rejected,
                 Some(ms) if ms > now_ms => EffectStage::Scheduled,
                 _ if !differences.is_empty() => EffectStage::Differs,
-                Some(ms) if let Some(stage) = store.label_stage(summary, &standing, ms) => stage,
-                _ => EffectStage::InEffect,
+                _ => store
+                    .label_stage(summary, &priced, &is_current, starts_ms.unwrap_or(0))
+                    .unwrap_or(EffectStage::InEffect),
             };
 
             effects.push(StoreEffect {

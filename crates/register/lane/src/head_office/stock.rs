@@ -305,21 +305,23 @@ impl Reporter {
     }
 
     /// Reports the waiting labels after every change to the prices, and their cost at most once a minute.
-    async fn report_labels(&mut self, core: &Core) -> Option<()> {
-        let (version, settings) = read(core, |store| Ok((store.version(), store.settings())))?;
-        let now =
-            replica::StoreTime::default().local_time(core.clock.wall_ms(), &settings.time_zone);
-        let is_guaranteed = !settings.shelf_guarantee.is_empty();
-
-        // A store without the guarantee says so once.
-        let state = Some(if is_guaranteed {
-            (version, now.unix_ms / 60_000, true)
-        } else {
-            Default::default()
-        });
-        if self.reported.labels == state {
+    async fn report_labels(&mut self, core: &Core, version: BookVersion) -> Option<()> {
+        let minute = core.clock.wall_ms() / 60_000;
+        let reported = self.reported.labels;
+        if reported.is_some_and(|it| it.0 == version && (it.1 == minute || !it.2)) {
             return Some(());
         }
+
+        // A store without the guarantee says so once.
+        let settings = read(core, |store| Ok(store.settings()))?;
+        let state = Some((version, minute, settings.has_guarantee()));
+        if !settings.has_guarantee() && reported.is_some_and(|it| !it.2) {
+            self.reported.labels = state;
+            return Some(());
+        }
+
+        let now =
+            replica::StoreTime::default().local_time(core.clock.wall_ms(), &settings.time_zone);
 
         let mut search = read(core, |store| ledger::WaitingSearch::new(store, now))?;
         while read(core, |store| search.advance(store))? {
@@ -340,7 +342,8 @@ impl Reporter {
 
     /// Reports all changes and fetches any news. Returns the number of pages of items that it read.
     async fn round(&mut self, core: &Core) -> Option<u32> {
-        if self.merged != Some(read(core, |store| Ok(store.version()))?)
+        let version = read(core, |store| Ok(store.version()))?;
+        if self.merged != Some(version)
             && let Some((version, merged)) = merging::merge_duplicates(&self.register).await
         {
             self.merged = Some(version);
@@ -361,7 +364,7 @@ impl Reporter {
             self.report_documents(core).await?;
             self.report_orders(core).await?;
         }
-        self.report_labels(core).await?;
+        self.report_labels(core, version).await?;
         if core.clock.monotonic_time() >= self.confirm_at {
             self.send(HqStockReport {
                 valid_closes: Vec::from_iter(read(core, |store| store.valid_closes())?),

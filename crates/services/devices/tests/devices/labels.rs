@@ -43,6 +43,7 @@ fn every_kind() -> Vec<Label> {
     all[1].terms.sale = Some(LabelSale {
         price: usd(399),
         last_day: Some("2027-01-12".to_owned()),
+        promotions: Vec::new(),
     });
     all[1].barcode = Some(all[1].terms.code(0));
     all[2].options = "Charcoal heather, XXL".to_owned();

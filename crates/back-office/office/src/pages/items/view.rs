@@ -33,7 +33,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .two {
             .stack {
                 (overview(cx, &records, &item)?)
-                (crate::pages::stock::labels::item_actions(cx, &records, &item)?)
+                (crate::pages::stock::labels::item_actions(cx, &item)?)
                 (stock_by_store(cx, &item)?)
                 @if may_edit {
                     @let form = price::price_form(cx, &item, &view_url(cx, &item));

@@ -6,7 +6,6 @@
 mod print;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use catalog::{Category, Gtin, Item, ItemId, Permission, Record, Reference, Settings, ShelfLabel};
 use ledger::LabelPricer;
@@ -142,10 +141,10 @@ impl Queued<'_> {
             (Tint::Info, "labels-sale")
         } else if self.due.price.hundredths() > shelf.price.hundredths() {
             (Tint::Warn, "labels-up")
-        } else if self.due.price.hundredths() < shelf.price.hundredths() {
-            (Tint::Good, "labels-down")
         } else if self.due.sale != shelf.sale {
             (Tint::Plain, "labels-sale-ended")
+        } else if self.due.price.hundredths() < shelf.price.hundredths() {
+            (Tint::Good, "labels-down")
         } else {
             (Tint::Plain, "labels-details")
         }
@@ -328,7 +327,7 @@ fn queue_card(cx: &Cx, records: &SiteRecords) -> OfficeResult<Markup> {
             @if !queue.is_empty() {
                 a.btn.go href=(cx.url("/stock/labels/print", &batch)) { (t!(cx, "labels-print-count", count = queue.len())) }
             }
-            @if !records.settings.shelf_guarantee.is_empty() && may(cx, records, Permission::CountStock) {
+            @if records.settings.has_guarantee() && may(cx, records, Permission::CountStock) {
                 (cx.page_button("/stock/labels/scan", Icon::ScanBarcode, "labels-scan"))
             }
         }
@@ -362,7 +361,7 @@ fn page(cx: &Cx) -> PageResult {
 }
 
 /// Renders the links to an item's labels, and says so if the registers charge less until its label is scanned.
-pub(crate) fn item_actions(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
+pub(crate) fn item_actions(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
     if cx.site.is_head_office || !item.can_be_labeled() {
         return Ok(html! {});
     }
@@ -378,7 +377,7 @@ pub(crate) fn item_actions(cx: &Cx, records: &SiteRecords, item: &Item) -> Offic
         )
     };
     Ok(html! {
-        @if records.settings.guarantees(item) && charged != item.exact_price() {
+        @if charged != item.exact_price() {
             (cx.notice(Tint::Warn, t!(cx, "labels-held", price = cx.locale.format_price(charged))))
         }
         .row.wrap {
@@ -443,7 +442,7 @@ fn settings_page(cx: &Cx) -> PageResult {
     let settings = &records.settings;
 
     let mut options = category_options(&records);
-    for category in &settings.shelf_guarantee {
+    for category in settings.guaranteed_categories() {
         if options
             .iter()
             .all(|(key, _)| Category::parse(key) != *category)
@@ -462,7 +461,7 @@ fn settings_page(cx: &Cx) -> PageResult {
         h2 { (t!(cx, "labels-guarantee")) }
         p { (t!(cx, "labels-guarantee-hint")) }
         @for (number, (key, name)) in options.into_iter().enumerate() {
-            @let is_on = settings.shelf_guarantee.contains(&Category::parse(&key));
+            @let is_on = settings.shelf_guarantee.get(&Category::parse(&key)) == Some(&true);
             (field(cx, &format!("category {key}"), name).id(format!("category-{number}")).checkbox(is_on))
         }
         (form::buttons(cx, "form-save", &cx.link(PATH)))
@@ -470,33 +469,37 @@ fn settings_page(cx: &Cx) -> PageResult {
     cx.form_page("labels-settings", fields)
 }
 
-/// Asks before the guarantee lowers prices to those on the labels that the store last recorded.
+/// Asks before prices fall to those on the labels that the store last recorded, or rise above them.
 fn review_guarantee(cx: &Cx, records: &SiteRecords, new: &Settings) -> OfficeResult<()> {
     if cx.site.is_head_office || cx.is_confirmed() || cx.has(form::DECLINED) {
         return Ok(());
     }
 
     let shelves = shelf_labels(cx)?;
-    let is_lowered = |item: &&Arc<Item>| {
-        let is_lower = |it: ShelfLabel| it.price.hundredths() < item.exact_price().hundredths();
-        new.guarantees(item)
-            && !records.settings.guarantees(item)
-            && shelves
-                .get(&item.id)
-                .and_then(|it| it.in_unit_of(item))
-                .is_some_and(is_lower)
+    let is_held = |settings: &Settings, item: &Item| {
+        let label = shelves
+            .get(&item.id)
+            .and_then(|it| settings.binding_label(item, it));
+        label.is_some_and(|it| it.price.hundredths() < item.exact_price().hundredths())
     };
-    let lowered = Vec::from_iter(records.items.values().filter(is_lowered));
+    let held_only_by = |one: &Settings, other: &Settings| {
+        let mut items = records
+            .items
+            .values()
+            .filter(|it| is_held(one, it) && !is_held(other, it));
+        Some((&items.next()?.description, items.count() + 1))
+    };
 
-    let Some(first) = lowered.first() else {
-        return Ok(());
-    };
-    let note = i18n::admin::GuaranteeLowers {
-        count: lowered.len(),
-        name: &first.description,
+    let lowered = held_only_by(new, &records.settings)
+        .map(|(name, count)| i18n::admin::GuaranteeLowers { count, name }.note());
+    let raised = held_only_by(&records.settings, new)
+        .map(|(name, count)| i18n::admin::GuaranteeEnds { count, name }.note());
+    let questions = Vec::from_iter(lowered.into_iter().chain(raised).map(admin::Question));
+    if questions.is_empty() {
+        Ok(())
+    } else {
+        Err(OfficeError::Question(questions))
     }
-    .note();
-    Err(OfficeError::Question(vec![admin::Question(note)]))
 }
 
 fn save_settings(cx: &Cx) -> PageResult {
@@ -507,7 +510,7 @@ fn save_settings(cx: &Cx) -> PageResult {
         .fields
         .iter()
         .filter_map(|(name, _)| name.strip_prefix("category "));
-    settings.shelf_guarantee = checked.map(Category::parse).collect();
+    settings.shelf_guarantee = checked.map(|it| (Category::parse(it), true)).collect();
     if cx.is_one_store() {
         let read = |cx: &Cx, name: &str| {
             cx.read(name, "labels-bad-printer", |it| {
