@@ -173,6 +173,13 @@ async fn a_published_increase_waits_for_a_scan_that_needs_no_quorum() {
         .expect("The label settings were saved.");
     let shop = browser.url();
 
+    // Head office's own list must not end the store's guarantee.
+    browser.open(&hq_link(&store));
+    let other = [("_form", "1"), ("category garden", "on")];
+    assert_eq!(browser.post("/stock/labels/settings", &other).0, 200);
+    browser.open(&shop);
+    browser.expect_at("/stock/labels/settings", "garden");
+
     publish(&store, "34.00");
     browser.expect_at("/stock/labels", "Zinc Kettle 30.00 34.00");
     sign_in_and_sell(&store.lanes[0]).await;

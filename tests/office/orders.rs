@@ -3,7 +3,7 @@
 use testkit::browser::Browser;
 
 use super::fixture::{hq_link, lane_link, start_office};
-use super::stock::add_line;
+use super::stock::{add_line, assert_stock};
 use crate::common::*;
 
 const ITEMS: &str = "item_id,description,department,price,tax,cost,stock,min_stock,supplier,supplier_code,case_size\n\
@@ -104,4 +104,43 @@ async fn head_offices_order_that_two_disconnected_registers_receive_raises_an_ex
 
     store.lanes[0].restart().await;
     browser.expect_at("/attention", "Zinc Kettle");
+}
+
+fn start_delivery(browser: &Browser, name: &str) {
+    browser.open("/stock/receive");
+    browser.fill("Supplier or delivery note", name);
+    browser.click("Start");
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_already() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let store = start_office(1, false).await;
+    store.lanes[0].import("items", ITEMS).await;
+    browser.open(&lane_link(&store.lanes[0]));
+
+    start_delivery(&browser, "Samples");
+    add_line(&browser, "K1", "2");
+    browser.click("From a file");
+    browser.upload("note.csv", b"item_id,stock,cost\nK1,1,10.00\nM1,3,0.00\n");
+    browser.click("css:main form[method=post] button.go");
+    browser.click("Add to stock").expect("Stock was updated.");
+    assert_stock(&browser, "K1", "4", "40.00");
+
+    start_delivery(&browser, "Paid");
+    add_line(&browser, "M1", "5");
+    browser.click("Add to stock").expect("received for free");
+
+    start_delivery(&browser, "Late");
+    add_line(&browser, "K1", "7");
+    let today: model::BusinessDay = browser.value("day").parse().unwrap();
+    browser.fill("day", &today.previous().to_string());
+    browser
+        .click("Add to stock")
+        .expect("counted on or after that day");
+    browser.click("Save anyway").expect("Stock was updated.");
+    browser.expect_at("/stock/movements", "Late");
 }

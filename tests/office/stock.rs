@@ -20,7 +20,7 @@ pub fn add_line(browser: &Browser, code: &str, quantity: &str) {
 }
 
 /// Waits for an item's stock, which follows a merge with a delay.
-fn assert_stock(browser: &Browser, item: &str, quantity: &str, value: &str) {
+pub fn assert_stock(browser: &Browser, item: &str, quantity: &str, value: &str) {
     let csv = || browser.fetch("/stock?csv=stock").1;
     let is_expected = |row: &str| {
         let cells = Vec::from_iter(row.split(','));
