@@ -61,12 +61,15 @@ impl ChainOffice {
                 .into_iter()
                 .map(|it| (ItemId(it.id), it.name))
                 .collect();
-
-            let merged = wait(self.hq.merged_items(crate::publish_scope(cx)))?.into_iter();
-            stock.replacements = merged
-                .map(|(old, new)| (ItemId(old), ItemId(new)))
-                .collect();
         }
+
+        let merged = wait(self.hq.merged_items(crate::publish_scope(cx)))?.into_iter();
+        stock.set_replacements(
+            merged
+                .map(|(old, new)| (ItemId(old), ItemId(new)))
+                .collect(),
+        );
+
         Ok(stock)
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::StockList;
-use catalog::ItemId;
+use catalog::{BookVersion, ItemId, Reference};
 use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StoreView};
 use model::{
     BusinessDay, Event, LimitedResource, LocalTime, PurchaseOrder, StockDayTotals, StockEvent,
@@ -40,6 +40,8 @@ struct Cached {
     has_increases: bool,
     /// The reserved and the incoming quantities that `stock` contains.
     promised: BTreeMap<ItemId, (i64, i64)>,
+    /// The version of the price book whose merged items `stock` contains.
+    version: Option<BookVersion>,
 }
 
 #[derive(Default)]
@@ -117,6 +119,7 @@ impl LaneOffice {
             loaded_at: Instant::now(),
             has_increases: false,
             promised: BTreeMap::new(),
+            version: None,
         };
         let mut after = None;
         loop {
@@ -187,6 +190,14 @@ impl LaneOffice {
                 None => self.load_stock(heads, now)?,
             };
         cached.set_promised(self.promised_stock()?);
+
+        let version = Some(self.read(|store| Ok(store.version()))?);
+        if cached.version != version {
+            Arc::make_mut(&mut cached.stock)
+                .set_replacements(self.read(|store| store.replacements())?);
+            cached.version = version;
+        }
+
         if !cached.has_increases {
             self.refresh_reports();
             let cursors = self.follower.file.cursors()?;

@@ -111,13 +111,34 @@ pub struct SiteStock {
     pub increases: BTreeMap<ItemId, CostIncrease>,
     /// At head office, the names of the items that single stores have added.
     pub added_names: BTreeMap<ItemId, String>,
-    /// At head office, the replacements of the items that single stores have merged into the chain's.
+    /// The replacements of the items that were merged. At head office, single stores have merged them.
     pub replacements: BTreeMap<ItemId, ItemId>,
+    /// The inverse of `replacements`.
+    former_ids: BTreeMap<ItemId, Vec<ItemId>>,
 }
 
 impl SiteStock {
+    /// Returns an item's stock. Its rate of sale includes the items that were merged into it.
     pub fn of(&self, item: &ItemId) -> ItemStock {
-        self.items.get(item).copied().unwrap_or_default()
+        let mut stock = self.items.get(item).copied().unwrap_or_default();
+
+        let former_ids = self.former_ids.get(item).into_iter().flatten();
+        for former in former_ids.filter_map(|id| self.items.get(id)) {
+            stock.daily_milli = stock.daily_milli.saturating_add(former.daily_milli);
+            stock.demand = stock.demand.after(former.demand);
+        }
+        stock
+    }
+
+    pub fn set_replacements(&mut self, replacements: BTreeMap<ItemId, ItemId>) {
+        self.former_ids.clear();
+        for (old, new) in &replacements {
+            self.former_ids
+                .entry(new.clone())
+                .or_default()
+                .push(old.clone());
+        }
+        self.replacements = replacements;
     }
 
     pub fn add_incoming(&mut self, transfers: &[StockTransfer]) {
@@ -417,4 +438,36 @@ fn cost_text(cx: &Cx, cost: UnitCost) -> String {
 
 fn employee_name<'a>(records: &'a SiteRecords, id: &'a EmployeeId) -> &'a str {
     records.employees.get(id).map_or(&id.0, |it| &it.name)
+}
+
+#[cfg(test)]
+mod tests {
+    use model::RecentDemand;
+
+    use super::*;
+
+    #[test]
+    fn an_item_inherits_the_sales_of_those_that_were_merged_into_it() {
+        let sold = |units: i64, days_in_stock| ItemStock {
+            daily_milli: units * 1000 / 28,
+            demand: RecentDemand {
+                sold_milli: units * 1000,
+                days_in_stock,
+            },
+            ..ItemStock::default()
+        };
+        let mut stock = SiteStock::default();
+        stock.items.insert("old".into(), sold(84, 40));
+        stock.items.insert("new".into(), sold(0, 3));
+
+        stock.set_replacements([("old".into(), "new".into())].into());
+        let merged = stock.of(&"new".into());
+        assert_eq!(
+            (merged.daily_milli, merged.demand),
+            (3000, sold(84, 42).demand)
+        );
+
+        stock.set_replacements(BTreeMap::new());
+        assert_eq!(stock.of(&"new".into()).daily_milli, 0);
+    }
 }

@@ -8,14 +8,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::{ConflictRule, Item, ItemId, ItemValue, Record, RecordId, Reference};
 
 use crate::log::apply::Rules;
-use crate::{Result, StoreView, Table};
+use crate::state::store::decode;
+use crate::{Result, Rows, StoreView, Table};
 
 /// The key of the merged items that head office has created. There are few: they came with a shipment, or were withdrawn.
 const MERGED_CHAIN_ITEMS_KEY: &[u8] = b"merged-chain-items";
 
+const MERGED_INTO_PREFIX: &[u8] = b"merged-into/";
+
 /// Returns the key of the items that an item has replaced directly.
 fn key(item: &ItemId) -> Vec<u8> {
-    [b"merged-into/", item.0.as_bytes()].concat()
+    [MERGED_INTO_PREFIX, item.0.as_bytes()].concat()
 }
 
 impl StoreView<'_> {
@@ -31,6 +34,18 @@ impl StoreView<'_> {
             visited += 1;
         }
         Ok(ids)
+    }
+
+    /// Returns the current id of every merged item.
+    pub fn replacements(&self) -> Result<BTreeMap<ItemId, ItemId>> {
+        let mut replacements = BTreeMap::new();
+        for row in Rows::with_prefix(self.tables, Table::Book, MERGED_INTO_PREFIX) {
+            for old in decode::<BTreeSet<ItemId>>(&row?.1)? {
+                let new = self.current_id(&old);
+                replacements.insert(old, new);
+            }
+        }
+        Ok(replacements)
     }
 
     /// Returns when one of [`Self::with_former_ids`] was merged, in Unix milliseconds.

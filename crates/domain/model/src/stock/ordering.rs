@@ -17,6 +17,19 @@ pub struct RecentDemand {
     pub days_in_stock: u32,
 }
 
+impl RecentDemand {
+    /// Adds the demand for an item that this one has replaced.
+    pub fn after(self, former: RecentDemand) -> RecentDemand {
+        RecentDemand {
+            sold_milli: self.sold_milli.saturating_add(former.sold_milli),
+            days_in_stock: self
+                .days_in_stock
+                .saturating_add(former.days_in_stock)
+                .min(DEMAND_DAYS),
+        }
+    }
+}
+
 /// The figures from which an order of one item follows. Quantities are in thousandths of its unit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OrderSuggestion {

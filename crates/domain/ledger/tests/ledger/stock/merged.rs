@@ -63,6 +63,8 @@ fn purchases_and_orders_follow_an_item_through_its_merges() {
     set_merged(&mut store, "milk", Some("second"));
     set_merged(&mut store, "second", Some("third"));
     assert_eq!(recorded(&store), (2, Some(("S1-1".to_owned(), 3000))));
+    let replacements = ["milk", "second"].map(|old| (old.into(), "third".into()));
+    assert_eq!(store.view().replacements().unwrap(), replacements.into());
 
     set_merged(&mut store, "milk", None);
     assert_eq!(recorded(&store), (0, None));
