@@ -233,13 +233,14 @@ async fn exports_equal_the_command_and_head_office_adds_up_a_transfer() {
     // Each store has its own kettle until the chain has one.
     let file = store.write(
         "chain.csv",
-        "item_id,gtin,description,price,tax\nK1,4006381333931,Zinc Kettle,30.00,none\n",
+        "item_id,gtin,description,price,tax,cost\nK1,4006381333931,Zinc Kettle,30.00,none,\nT1,,Zinc Tray,9.00,none,3.21\n",
     );
     success(run_hq_command(&store, &["publish", &file, "--yes"]));
     browser.open(&hq_link(&store));
     browser.expect_at("/stock", "Value at cost $240.00");
     assert_stock(&browser, "K1", "22", "220.00");
     browser.expect_at("/stock/movements", "Transfer out");
+    browser.expect_at("/items?q=tray", "3.21");
     browser.expect_at("/stock/count", "in each store’s own back office");
     store.assert_complete().await;
 }

@@ -23,6 +23,8 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
 pub(crate) struct ScopeRecords {
     pub site: Arc<SiteRecords>,
     pub photos: Arc<BTreeMap<ItemId, catalog::PhotoDigest>>,
+    /// The costs that head office has published.
+    pub costs: Arc<BTreeMap<ItemId, money::UnitCost>>,
 }
 
 #[derive(Clone, Default)]
@@ -65,6 +67,7 @@ impl Cached {
         self.upcoming.retain(|key, _| key.0 == RecordSection::Items);
 
         let photos = Arc::make_mut(&mut self.records.photos);
+        let costs = Arc::make_mut(&mut self.records.costs);
         let site = Arc::make_mut(&mut self.records.site);
         site.settings = update.settings;
         site.only_store_tag = update.only_store_tag;
@@ -75,6 +78,16 @@ impl Cached {
         let mut sections = Vec::new();
         for (key, record, upcoming) in update.records {
             let id = ItemId(key.1.clone());
+            if key.0 == RecordSection::Stock {
+                match record {
+                    Some(Record::Stock {
+                        cost: Some(cost), ..
+                    }) => costs.insert(id, cost),
+                    _ => costs.remove(&id),
+                };
+                continue;
+            }
+
             if key.0 == RecordSection::Photos {
                 photos.remove(&id);
             } else if key.0 == RecordSection::Items

@@ -44,6 +44,17 @@ impl ChainOffice {
             };
             stock.items.insert(sum.item, level);
         }
+
+        // Stores report only the items whose stock they track.
+        for (item, cost) in self.records_of(crate::publish_scope(cx))?.costs.iter() {
+            stock
+                .items
+                .entry(item.clone())
+                .or_default()
+                .cost
+                .get_or_insert(*cost);
+        }
+
         stock.add_incoming(&wait(self.hq.open_stock_transfers(scope.clone(), false))?);
         if let ReportScope::Store(store) = scope {
             for (item, demand) in wait(self.hq.recent_demand(*store))? {

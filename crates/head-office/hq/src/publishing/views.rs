@@ -55,7 +55,7 @@ pub struct UpcomingRecord {
 /// The records of a scope that may have changed since a [`RecordsVersion`].
 pub struct RecordsUpdate {
     pub version: RecordsVersion,
-    /// Whether this lists every item and photo. It always lists all records of the other kinds.
+    /// Whether this lists every item, photo and cost. It always lists all records of the other kinds.
     pub is_complete: bool,
     pub settings: std::sync::Arc<Settings>,
     /// See [`Reference::only_store_tag`].
@@ -102,7 +102,7 @@ fn read_update(
     since: Option<&RecordsVersion>,
     now_ms: u64,
 ) -> Result<Option<RecordsUpdate>> {
-    use RecordSection::{Departments, Employees, Items, Photos, Promotions, Taxes};
+    use RecordSection::{Departments, Employees, Items, Photos, Promotions, Stock, Taxes};
 
     let state = ScopeState::load(tx, scope, now_ms)?;
     let settings = state.settings();
@@ -151,9 +151,10 @@ fn read_update(
         Employees,
         Promotions,
         Photos,
+        Stock,
         Items,
     ] {
-        if let (Some(ids), Items | Photos) = (&changed, section) {
+        if let (Some(ids), Items | Photos | Stock) = (&changed, section) {
             for id in ids {
                 let key = (section, id.clone());
                 all.insert(key.clone(), state.slots(&key)?);
