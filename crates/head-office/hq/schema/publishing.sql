@@ -50,6 +50,7 @@ CREATE TABLE published_code (
     number BIGINT NOT NULL,
     PRIMARY KEY (code, item)
 );
+CREATE INDEX published_code_by_item ON published_code (item);
 
 -- Every category, in lowercase, that a published item has been in.
 -- reference

@@ -127,7 +127,12 @@ pub(crate) fn copies_of(tx: &Tx<'_>, item: &ItemId) -> Result<Vec<ItemId>> {
     let sql = "SELECT DISTINCT id FROM store_record WHERE goods = $1 AND is_merged = 1 ORDER BY id";
     ids.append(&mut tx.query(sql, params![id], ItemId)?);
     if !item.is_from_a_store() {
-        return Ok(ids);
+        // A store keeps its own copy until the chain's item is published to it. A barcode belongs to its latest item.
+        let sql = "SELECT DISTINCT r.id FROM published_code c JOIN store_record r ON r.goods = ' ' || c.code
+                   WHERE c.item = $1 AND r.is_active = 1 AND NOT EXISTS (SELECT 1 FROM published_code later
+                       WHERE later.code = c.code AND later.number > c.number) ORDER BY r.id";
+        ids.append(&mut tx.query(sql, params![id], ItemId)?);
+        return Ok(ids.into_iter().unique().collect());
     }
 
     let sql = "SELECT goods, is_merged FROM store_record WHERE number = $1 AND section = $2 AND id = $3 ORDER BY ms DESC LIMIT 1";
@@ -137,7 +142,12 @@ pub(crate) fn copies_of(tx: &Tx<'_>, item: &ItemId) -> Result<Vec<ItemId>> {
     )?;
 
     let sql = "SELECT DISTINCT id FROM store_record WHERE goods = $1 AND id <> $2 AND is_active = 1 ORDER BY id";
-    let others = tx.fetch_each::<String>(sql, goods.iter().map(|(key, _)| params![key, id]))?;
+    let mut others = tx.fetch_each::<String>(sql, goods.iter().map(|(key, _)| params![key, id]))?;
+
+    let sql = "SELECT item FROM published_code WHERE code = $1 ORDER BY number DESC, item LIMIT 1";
+    let barcodes = goods.iter().filter_map(|(key, _)| key.strip_prefix(' '));
+    others.append(&mut tx.fetch_each(sql, barcodes.map(|code| params![code]))?);
+
     ids.extend(
         goods
             .into_iter()

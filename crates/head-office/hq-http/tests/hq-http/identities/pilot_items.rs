@@ -450,3 +450,56 @@ async fn new_terms_for_a_linked_item_name_the_stores_that_got_it_with_an_adoptio
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_pilot_and_another_regions_own_copy_are_the_same_stock() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        let own = format!("{HEADER}\n5,Thing 0,11.00,{}", BARCODES[0]);
+        run.shops[1].import(&own, run.now_ms);
+        run.move_to_the_west(0).await;
+        run.send_file(west(), &pilot("12.00")).await;
+
+        let stocked = [0, 1].map(|it| {
+            (
+                run.shops[it].id(),
+                run.shops[it].scan(BARCODES[0]).unwrap().id,
+            )
+        });
+        assert_ne!(stocked[0].1, stocked[1].1);
+        for (store, item) in stocked.clone() {
+            let level = wire::HqStockLevel {
+                item,
+                unit: money::Unit::Each,
+                stock: model::StockValue {
+                    milli: 4000,
+                    ..Default::default()
+                },
+                daily_milli: 0,
+                demand: Default::default(),
+            };
+            let report = HqStockRequest::Report(HqStockReport {
+                levels: vec![level],
+                ..HqStockReport::default()
+            });
+            run.hq
+                .handle_stock(store, report, run.now_ms)
+                .await
+                .unwrap();
+        }
+
+        for (asking, other) in [(0, 1), (1, 0)] {
+            let (store, item) = stocked[asking].clone();
+            let found = run
+                .hq
+                .handle_stock(store, HqStockRequest::LookUp(item), run.now_ms)
+                .await
+                .unwrap();
+            assert_eq!(
+                Vec::from_iter(found.levels.iter().map(|it| it.store)),
+                [stocked[other].0]
+            );
+        }
+    })
+    .await;
+}
