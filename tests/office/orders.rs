@@ -143,4 +143,13 @@ async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_alread
         .expect("counted on or after that day");
     browser.click("Save anyway").expect("Stock was updated.");
     browser.expect_at("/stock/movements", "Late");
+
+    let uncounted = "item_id,description,department,price,tax\nT1,Zinc Tray,Kitchen,9.00,none\n";
+    store.lanes[0].import("items", uncounted).await;
+    browser.open("/stock/return");
+    browser.click("Start");
+    add_line(&browser, "T1", "1");
+    browser
+        .click("Take out of stock")
+        .expect("never received or counted");
 }

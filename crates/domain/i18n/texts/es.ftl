@@ -1269,6 +1269,7 @@ admin-replaces-chain-promotion = { $ours } tiene el id { $id } y sustituye en es
 admin-counted-since-entry = Artículos que se contaron después de anotarlos aquí: { $count }, por ejemplo { $name }. Al finalizar, sus existencias cambian además de ese recuento. Si la mercancía ya se había movido al contarla, vuelva a contarla después.
 admin-counted-since-moved = Artículos que se contaron ese día o después: { $count }, como { $name }. Un recuento incluye toda la mercancía con fecha anterior, así que su resultado no cambia. Si se movió después del recuento, elija un día posterior a este.
 admin-last-cost-is-zero = Artículos que se recibirían sin coste porque su última entrega fue gratuita: { $count }, como { $name }. Si los paga, introduzca su coste.
+admin-never-stocked = Artículos que nunca se recibieron ni se contaron: { $count }, como { $name }. Sus existencias serán negativas hasta que los cuente.
 admin-order-lines = Un pedido debe tener de 1 a { $max } artículos.
 admin-beyond-order = Artículos que no se pidieron o que superan la cantidad pendiente: { $count }, como { $name }. Todos se añaden a las existencias.
 admin-above-ordered-cost = Artículos que cuestan más que en el pedido: { $count }, como { $name }.

@@ -1269,6 +1269,7 @@ admin-replaces-chain-promotion = { $ours } a l’identifiant { $id } et remplace
 admin-counted-since-entry = Articles comptés après leur saisie ici : { $count }, par exemple { $name }. Terminer modifie leur stock en plus de ce comptage. Si la marchandise avait déjà été déplacée lors du comptage, recomptez-la ensuite.
 admin-counted-since-moved = Articles comptés ce jour-là ou après : { $count }, comme { $name }. Un comptage inclut toute marchandise datée d’avant, son résultat ne change donc pas. Si elle a été déplacée après le comptage, choisissez un jour postérieur à celui-ci.
 admin-last-cost-is-zero = Articles qui seraient reçus gratuitement, comme à leur dernière livraison : { $count }, par exemple { $name }. Si vous les payez, saisissez leur coût.
+admin-never-stocked = Articles jamais reçus ni comptés : { $count }, par exemple { $name }. Leur stock restera négatif jusqu’à leur comptage.
 admin-order-lines = Une commande doit contenir de 1 à { $max } articles.
 admin-beyond-order = Articles non commandés, ou dont la quantité dépasse le reste à recevoir : { $count }, comme { $name }. Tous sont ajoutés au stock.
 admin-above-ordered-cost = Articles qui coûtent plus cher que sur la commande : { $count }, comme { $name }.

@@ -491,6 +491,41 @@ fn review_free_goods(
     }))
 }
 
+/// Asks before goods leave that the store has no stock figure for.
+fn review_never_stocked(
+    cx: &Cx,
+    records: &SiteRecords,
+    sheet: &Worksheet,
+    lines: &[WorksheetLine],
+) -> OfficeResult<Option<i18n::Note>> {
+    if !matches!(
+        sheet.kind,
+        WorksheetKind::SupplierReturn | WorksheetKind::Transfer(Ship { .. } | Fulfill { .. })
+    ) {
+        return Ok(None);
+    }
+
+    let stock = cx.stock()?;
+    let is_unknown = |item: &&catalog::ItemId| {
+        let is_kit = records
+            .items
+            .get(*item)
+            .is_some_and(|it| it.selling.is_kit());
+        !is_kit && stock.of(item).milli.is_none()
+    };
+    let unknown =
+        std::collections::BTreeSet::from_iter(lines.iter().map(|it| &it.item).filter(is_unknown));
+
+    let first = unknown.first().map(|id| item_name(records, id));
+    Ok(first.map(|name| {
+        i18n::admin::NeverStocked {
+            count: unknown.len(),
+            name,
+        }
+        .note()
+    }))
+}
+
 /// Asks before goods are added or taken that an earlier delivery or a later count may include already.
 fn review_posting(
     cx: &Cx,
@@ -546,6 +581,7 @@ fn review_posting(
 
     let mut notes = Vec::from_iter(received.into_iter().chain(counted));
     notes.extend(review_free_goods(cx, records, sheet, &lines)?);
+    notes.extend(review_never_stocked(cx, records, sheet, &lines)?);
     if let Some(order) = orders::order_of(cx, sheet)? {
         notes.extend(orders::review_delivery(records, &order, &lines));
     }
