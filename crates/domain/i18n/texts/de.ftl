@@ -952,6 +952,7 @@ exception-transfer-declined = { $store } hat Umlagerung { $number } abgelehnt. D
 exception-transfer-repeated = Zwei Kassen haben Umlagerung { $number } gebucht. Nur die frühere Buchung gilt. Zur Sicherheit nachzählen.
 exception-transfer-differs = Umlagerung { $number } von { $from } an { $to } kam mit abweichenden Mengen an (Artikel: erhalten/versendet): { $lines }. Die empfangende Filiale hat die Differenz als Schwund gebucht. In beiden Filialen nach den Artikeln suchen.
 exception-delivered-twice = Zwei Kassen, die einander nicht erreichen konnten, haben am { $day } je eine Lieferung mit { $name } angenommen. Beide wurden eingebucht. Ist es dieselbe Lieferung, öffnen Sie eine davon unter Bestand › Annehmen, wählen Sie „Korrigieren“ und stornieren Sie alle ihre Positionen.
+exception-worksheet-twice = Zwei Kassen, die einander nicht erreichen konnten, haben am { $day } dieselbe Lieferung oder Rücksendung abgeschlossen. Sie zählt einmal, daher kann eine Menge fehlen, die nur eine Kasse erfasst hat. Öffnen Sie sie unter Bestand, wählen Sie „Korrigieren“ und prüfen Sie die Mengen.
 exception-last-one-twice = Das letzte Stück { $description } (Artikel { $item }) wurde zweimal verkauft: auf Bon { $first } und auf Bon { $second }. Der Bestand ist negativ. Nachzählen.
 exception-price-conflict = { $description } (Artikel { $item }): Die Zentrale hat den Preis { $theirs } geschickt, und { $by } hatte hier { $ours } festgelegt.
 exception-rate-conflict = { $name }: Die Zentrale hat den Satz { $theirs } geschickt, und { $by } hatte hier { $ours } festgelegt.

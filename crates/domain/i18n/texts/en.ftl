@@ -980,6 +980,7 @@ exception-transfer-declined = { $store } has declined transfer { $number }. Requ
 exception-transfer-repeated = Two registers recorded transfer { $number }. Only the earlier entry counts. Count the items to be sure.
 exception-transfer-differs = Transfer { $number } from { $from } to { $to } arrived with different quantities (item: received/shipped): { $lines }. The receiving store has booked the difference as shrinkage. Look for the items in both stores.
 exception-delivered-twice = Two registers that could not reach each other each received a delivery with { $name } on { $day }. Both were added to stock. If they are the same delivery, open one under Stock › Receive, choose Correct, and take back all of its lines.
+exception-worksheet-twice = Two registers that could not reach each other each finished the same delivery or return on { $day }. It counts once, so a quantity that only one of them entered may be missing. Open it under Stock › Receive or Return to supplier, choose Correct, and check its quantities.
 exception-last-one-twice = The last { $description } (item { $item }) was sold twice: on receipt { $first } and on receipt { $second }. Stock is below zero. Count it.
 exception-price-conflict = { $description } (item { $item }): head office sent a price of { $theirs }, and { $by } had set { $ours } here.
 exception-rate-conflict = { $name }: head office sent a rate of { $theirs }, and { $by } had set { $ours } here.

@@ -952,6 +952,7 @@ exception-transfer-declined = { $store } ha rechazado el traspaso { $number }. S
 exception-transfer-repeated = Dos cajas registraron el traspaso { $number }. Solo vale el primer registro. Cuente los artículos para asegurarse.
 exception-transfer-differs = El traspaso { $number } de { $from } a { $to } llegó con otras cantidades (artículo: recibido/enviado): { $lines }. La tienda de destino ha registrado la diferencia como merma. Busque los artículos en ambas tiendas.
 exception-delivered-twice = Dos cajas que no podían comunicarse recibieron cada una una entrega con { $name } el { $day }. Ambas se añadieron a las existencias. Si son la misma entrega, abra una en Inventario › Recibir, elija Corregir y anule todas sus líneas.
+exception-worksheet-twice = Dos cajas que no podían comunicarse finalizaron la misma entrega o devolución el { $day }. Cuenta una sola vez, así que puede faltar una cantidad que solo introdujo una de ellas. Ábrala en Inventario, elija Corregir y compruebe las cantidades.
 exception-last-one-twice = La última unidad de { $description } (artículo { $item }) se vendió dos veces: ticket { $first } y ticket { $second }. Las existencias son negativas. Haga un recuento.
 exception-price-conflict = { $description } (artículo { $item }): la central envió el precio de { $theirs }, y { $by } había fijado { $ours } aquí.
 exception-rate-conflict = { $name }: la central envió el tipo de { $theirs }, y { $by } había fijado { $ours } aquí.

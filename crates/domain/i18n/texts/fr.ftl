@@ -952,6 +952,7 @@ exception-transfer-declined = { $store } a refusé le transfert { $number }. Dem
 exception-transfer-repeated = Deux caisses ont enregistré le transfert { $number }. Seule la première saisie compte. Recomptez les articles par précaution.
 exception-transfer-differs = Le transfert { $number } de { $from } vers { $to } est arrivé avec d’autres quantités (article : reçu/expédié) : { $lines }. Le magasin destinataire a passé l’écart en démarque. Cherchez les articles dans les deux magasins.
 exception-delivered-twice = Deux caisses qui ne pouvaient pas communiquer ont chacune réceptionné une livraison contenant { $name } le { $day }. Les deux ont été ajoutées au stock. S’il s’agit de la même livraison, ouvrez-en une dans Stock › Réceptionner, choisissez Corriger et annulez toutes ses lignes.
+exception-worksheet-twice = Deux caisses qui ne pouvaient pas communiquer ont terminé la même livraison ou le même retour le { $day }. L’opération ne compte qu’une fois, et une quantité saisie sur une seule caisse peut donc manquer. Ouvrez-la dans Stock, choisissez Corriger et vérifiez les quantités.
 exception-last-one-twice = Le dernier exemplaire de { $description } (article { $item }) a été vendu deux fois : ticket { $first } et ticket { $second }. Le stock est négatif. Recomptez-le.
 exception-price-conflict = { $description } (article { $item }) : le siège a envoyé le prix de { $theirs }, et { $by } avait fixé { $ours } ici.
 exception-rate-conflict = { $name } : le siège a envoyé le taux de { $theirs }, et { $by } avait fixé { $ours } ici.

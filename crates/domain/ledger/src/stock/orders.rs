@@ -308,6 +308,29 @@ impl Rules<'_> {
         self.put_row(Table::Worksheet, REVISION_KEY, &revision.wrapping_add(1))
     }
 
+    /// Raises an exception if another lane has posted the same round of a worksheet, perhaps with other lines.
+    pub(super) fn report_repeated_posting(&mut self, entry: &Entry, new: &Worksheet) -> Result<()> {
+        let posted_by = |sheet: &Worksheet| {
+            let posting = sheet.posting.as_ref()?;
+            (sheet.state == WorksheetState::Posted && sheet.round == new.round)
+                .then_some(posting.lane)
+        };
+        let known = self.view().worksheet(&new.id)?;
+        let lanes = posted_by(new).zip(known.as_ref().and_then(posted_by));
+        if lanes.is_none_or(|(one, other)| one == other) {
+            return Ok(());
+        }
+
+        let day = new.moved.unwrap_or(new.at).business_day();
+        let message = exception::WorksheetTwice { day }.note();
+        self.raise_conflict(
+            ExceptionKind::DeliveredTwice,
+            new.document(),
+            entry.id(),
+            message,
+        )
+    }
+
     /// Raises an exception for each delivery that may be the same as one that has just been posted: the two lanes did not
     /// know of each other's, and both have some item for one order or on one day.
     pub(super) fn report_repeated_delivery(

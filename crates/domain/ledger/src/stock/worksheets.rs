@@ -447,6 +447,7 @@ impl Rules<'_> {
         let stamp = Stamp::from((hlc.wall_ms, hlc.counter, entry.lane.tag(), entry.seq));
         match new {
             WorksheetRow::Sheet(sheet) => {
+                self.report_repeated_posting(entry, sheet)?;
                 self.keep_latest(&format!("sheet/{}", sheet.id), stamp, sheet)?;
                 if sheet.kind == WorksheetKind::Delivery && sheet.state == WorksheetState::Posted {
                     self.report_repeated_delivery(entry, sheet)?;

@@ -390,6 +390,28 @@ fn news(transfer: StockTransfer) -> Fact {
 }
 
 #[test]
+fn a_worksheet_that_two_lanes_post_raises_an_exception_unless_it_was_reopened() {
+    for (second_round, expected) in [(0, &[ExceptionKind::DeliveredTwice][..]), (1, &[])] {
+        let (mut store, mut a, mut b) = two_lanes();
+
+        for (lane, round) in [(&mut a, 0), (&mut b, second_round)] {
+            let kind = model::WorksheetKind::Delivery;
+            let sheet = ledger::Worksheet {
+                state: ledger::WorksheetState::Posted,
+                round,
+                posting: Some(ledger::WorksheetPosting {
+                    lane: lane.lane,
+                    seen: Vec::new(),
+                }),
+                ..ledger::Worksheet::new("one".to_owned(), kind, "", "102".into(), fixed_time())
+            };
+            store.ingest(&[lane.write(Fact::Worksheet(Box::new(WorksheetRow::Sheet(sheet))))]);
+        }
+        assert_eq!(open_kinds(&store), expected);
+    }
+}
+
+#[test]
 fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception() {
     let (mut store, mut a, mut b) = two_lanes();
     let shipped = shipment(NORTH, STORE);
