@@ -36,6 +36,17 @@ fn rows<'a>(cx: &Cx, records: &'a SiteRecords) -> OfficeResult<(Worksheet, Vec<V
             .flat_map(|it| &it.lines)
             .map(|it| (&it.item, it.outstanding_milli())),
     );
+
+    // A cell has one cost, so it cannot stand for an item that is partly free, for example.
+    let costs = lines
+        .iter()
+        .filter(|it| !it.is_removed)
+        .map(|it| (it.item.clone(), it.cost))
+        .into_group_map();
+    let fits = |item: &Item| {
+        !item.selling.by_lot && costs.get(&item.id).is_none_or(|it| it.iter().all_equal())
+    };
+
     let totals = WorksheetLine::totals(lines);
     let entered = BTreeMap::<&ItemId, _>::from_iter(totals.iter().map(|it| (&it.item, it)));
     let is_listed = |item: &Item| due.contains_key(&item.id) || entered.contains_key(&item.id);
@@ -53,7 +64,7 @@ fn rows<'a>(cx: &Cx, records: &'a SiteRecords) -> OfficeResult<(Worksheet, Vec<V
     for item in records
         .items
         .values()
-        .filter(|it| !it.selling.by_lot && (is_listed(it) || shares_product(it)))
+        .filter(|it| fits(it) && (is_listed(it) || shares_product(it)))
     {
         let key = match item.selling.variant.as_deref() {
             Some(variant) => (&variant.name, &variant.product.0),
