@@ -133,7 +133,7 @@ impl<'b> Evaluation<'b> {
             at,
         } = self;
         met.retain(|&index| {
-            !book.summary(index).conditional
+            !(book.summary(index).conditional || basket.is_for_label)
                 || unmet_condition(book.promotion(index), basket, customer, at).is_none()
         });
         met

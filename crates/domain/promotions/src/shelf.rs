@@ -31,7 +31,10 @@ impl Promotion {
             |kind: &BenefitKind| matches!(kind, BenefitKind::Unit { .. } | BenefitKind::Prices(_));
 
         *when == whole_days
-            && self.benefits.iter().all(|it| is_per_unit(&it.kind))
+            && self
+                .benefits
+                .iter()
+                .all(|it| is_per_unit(&it.kind) && it.needs.is_empty())
             && self.needs.is_empty()
             && self.limits == PromotionLimits::default()
             && self.cap.is_none()

@@ -144,3 +144,25 @@ fn a_label_per_pound_limits_a_price_per_kilogram() {
     assert_eq!(total(&store, 0, "scan eggs x 1"), 507);
     assert_eq!(total(&store, 2, "scan eggs x 1"), 1014);
 }
+
+#[test]
+fn a_label_leaves_out_a_reduction_that_has_a_condition() {
+    let cheese = Item {
+        sold_by: Unit::Kilogram,
+        ..eggs(2000)
+    };
+    let offer = "schema = 1\n[[promotion]]\nid = 'kilo'\nname = 'Kilo'\n[[promotion.gives]]\npercent_off = 10\nitems = ['eggs']\n";
+    let store = TestStore::with_lanes("a");
+
+    for (condition, is_printed) in [
+        ("", true),
+        ("needs = [{ kilograms = 1, items = ['eggs'] }]", false),
+    ] {
+        let pricer =
+            LabelPricer::new(&format!("{offer}{condition}"), &store.view().settings()).unwrap();
+        assert_eq!(
+            pricer.label(&cheese, fixed_time()).sale.is_some(),
+            is_printed
+        );
+    }
+}
