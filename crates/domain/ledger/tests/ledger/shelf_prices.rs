@@ -24,6 +24,13 @@ name = 'Half price'
 percent_off = 50
 coupon = 'HALF'
 items = ['eggs']
+
+[[promotion]]
+id = 'ONLY'
+name = 'Not combinable'
+total_percent_off = 5
+coupon = 'ONLY'
+exclusive = 'always'
 ";
 
 fn eggs(minor: i64) -> Item {
@@ -121,6 +128,10 @@ fn a_sale_label_is_worth_the_same_whatever_becomes_of_its_promotion() {
         ] {
             assert_eq!(total(&store, 1, steps), expected, "{steps} after {fate:?}");
         }
+        assert!(
+            total(&store, 1, "scan eggs, coupon ONLY") <= 230,
+            "{fate:?}"
+        );
         assert_eq!(
             total(&store, 2, "scan eggs"),
             460,

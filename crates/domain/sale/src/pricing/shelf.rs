@@ -3,6 +3,8 @@
 //! A label limits a line's unit price. Multi-buys, coupons and manual discounts therefore work from the price on the
 //! shelf, whether or not its promotion is still running.
 
+use std::collections::BTreeMap;
+
 use catalog::{BookVersion, Item};
 use model::{Cart, Line, LineTotal, LocalTime, PromotionTotal, SaleSite, ShelfTerms};
 use money::{Money, Rounding, UnitPrice};
@@ -74,22 +76,53 @@ fn price_that_reduces_to(
     amount(honored)
 }
 
+/// Returns how much more a line costs before manual discounts than its shelf says, in minor units. It is negative if the
+/// line costs less.
+fn excess_minor(line: &Line, total: &LineTotal) -> i64 {
+    let promised = line.detail.shelf.as_ref().and_then(|it| it.sale_price);
+    let shown = promised.map_or(total.extended, |price| {
+        price.for_quantity(line.quantity, Rounding::HalfUp)
+    });
+
+    let manual = total
+        .promotions
+        .iter()
+        .filter(|it| model::is_manual_discount(&it.promotion));
+    manual
+        .fold(total.net() - shown, |sum, it| sum + it.amount)
+        .minor()
+}
+
+/// Returns the ids of a line's promotions that several lines can earn together.
+fn shared_offers(total: &LineTotal) -> impl Iterator<Item = &String> {
+    let shared = total.promotions.iter().filter(|it| it.shared);
+    shared
+        .map(|it| &it.promotion)
+        .filter(|id| !model::is_manual_discount(id))
+}
+
 /// Discounts each line that still costs more than the sale price on its label, as after a repricing or when a weaker
 /// promotion has priority. Tax is not computed yet. Returns the sum of the discounts.
 pub(crate) fn honor_sale_prices(lines: &mut [(&Line, LineTotal)]) -> Option<PromotionTotal> {
+    if lines.iter().all(|(line, _)| line.detail.shelf.is_none()) {
+        return None;
+    }
+
+    // A line's share of an offer says nothing about its own price, so the offer's lines are judged together.
+    let mut offer_excess = BTreeMap::<String, i64>::new();
+    for (line, total) in lines.iter() {
+        for offer in shared_offers(total) {
+            *offer_excess.entry(offer.clone()).or_default() += excess_minor(line, total);
+        }
+    }
+
     let discounts = lines.iter_mut().filter_map(|(line, total)| {
         let terms = line.detail.shelf.as_ref()?;
-        let promised = terms
-            .sale_price?
-            .for_quantity(line.quantity, Rounding::HalfUp);
+        let promised = terms.sale_price?;
 
-        // A line's share of an offer for several lines says nothing about its own price.
-        let is_shared = total
-            .promotions
-            .iter()
-            .any(|part| part.shared && !model::is_manual_discount(&part.promotion));
-        let minor = (total.net() - promised).minor();
-        if minor <= 0 || is_shared || line.price_override.is_some() {
+        let is_made_up_for = shared_offers(total).any(|offer| offer_excess[offer] <= 0);
+        let minor = excess_minor(line, total).min(total.net().minor());
+        if minor <= 0 || is_made_up_for || line.price_override.is_some() {
             return None;
         }
 
