@@ -378,6 +378,9 @@ by_topic! {
                 /// By line, the items that have replaced those of the earlier book.
                 #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
                 items: BTreeMap<u32, catalog::ItemId>,
+                /// By line, the terms of the shelf labels that have changed.
+                #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+                shelves: BTreeMap<u32, Option<Box<crate::ShelfTerms>>>,
                 /// The total before repricing. `due` is the new total.
                 before: Money,
                 due: Money,

@@ -151,13 +151,14 @@ impl Cart {
         }
     }
 
-    /// Switches to another price book version and updates the prices and items of the given lines. This ends any kept
-    /// prices.
+    /// Switches to another price book version and updates the prices, items and labels of the given lines. This ends
+    /// any kept prices.
     pub fn reprice(
         &mut self,
         book: BookVersion,
         prices: &BTreeMap<u32, money::UnitPrice>,
         items: &BTreeMap<u32, catalog::ItemId>,
+        shelves: &BTreeMap<u32, Option<Box<crate::ShelfTerms>>>,
     ) {
         self.book = book;
         self.terms.kept_prices = None;
@@ -167,6 +168,9 @@ impl Cart {
             }
             if let Some(item) = items.get(&line.number) {
                 line.item.clone_from(item);
+            }
+            if let Some(terms) = shelves.get(&line.number) {
+                line.detail.shelf.clone_from(terms);
             }
         }
     }

@@ -383,11 +383,12 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
             book,
             prices,
             items,
+            shelves,
             as_of,
             kept,
             ..
         } => {
-            cart.reprice(*book, prices, items);
+            cart.reprice(*book, prices, items, shelves);
             cart.terms.kept_prices.clone_from(kept);
             cart.terms.as_of = as_of.or(cart.terms.as_of);
         }

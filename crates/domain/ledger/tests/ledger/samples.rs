@@ -815,6 +815,7 @@ fn price_events() -> Vec<CartEvent> {
             book: BookVersion(9),
             prices: [(1, usd(280).into()), (3, usd(99).into())].into(),
             items: [(3, "milk".into())].into(),
+            shelves: [(3, None)].into(),
             before: usd(640),
             due: usd(579),
             as_of: Some(fixed_time()),

@@ -73,17 +73,23 @@ fn store_with_label(eggs: Item) -> TestStore {
     store
 }
 
+/// Rings up a sale. The step `wait` moves on to the next day.
 fn total(store: &TestStore, days_later: u64, steps: &str) -> i64 {
     let view = store.view();
     let book = promotion_book(&view.promotions_at(view.version()).unwrap().unwrap());
-    let now = LocalTime {
+    let mut now = LocalTime {
         unix_ms: fixed_time().unix_ms + days_later * DAY_MS,
         ..fixed_time()
     };
-    let context = Journal::for_lane('a').context(&view, &book, now);
 
     let mut register = Register::default();
     for step in ["in 103 0000"].into_iter().chain(steps.split(", ")) {
+        if step == "wait" {
+            now.unix_ms += DAY_MS;
+            continue;
+        }
+
+        let context = Journal::for_lane('a').context(&view, &book, now);
         for event in decide_step(&register, step, &context)
             .unwrap_or_else(|refusal| panic!("{step}: {refusal:?}"))
         {
@@ -137,6 +143,12 @@ fn a_sale_label_is_worth_the_same_whatever_becomes_of_its_promotion() {
             460,
             "the sale ends by itself after {fate:?}"
         );
+        for (steps, expected) in [
+            ("scan eggs, wait, requote", 460),
+            ("scan eggs, wait, line 1 x 2", 600),
+        ] {
+            assert_eq!(total(&store, 1, steps), expected, "{steps} after {fate:?}");
+        }
     }
 }
 

@@ -15,6 +15,7 @@ use crate::cart::items::{self, FoundItem, ScanDetails, linked_quantity};
 use crate::cart::kits;
 use crate::cart::open::{add_lines, next_line_number};
 use crate::input::{check_line_cost, parse_quantity};
+use crate::pricing::shelf;
 use crate::returns::lookup::refine_refusal;
 use crate::{Context, Decider, Decision, Result};
 
@@ -241,7 +242,16 @@ pub(crate) fn build_line(
     let cart = failpoints::instead("price-not-pinned", None, cart);
     let pinned = cart.map_or(ctx.reference.version(), |cart| cart.book);
     let (regular_price, shelf) = match price.or(typed_price) {
-        None => crate::pricing::shelf::unit_price(&item, cart, pinned, ctx),
+        None => {
+            let basis = shelf::PriceBasis {
+                reference: ctx.reference,
+                version: pinned,
+                book: ctx.book,
+                lane: ctx.lane_number,
+                at: cart.map_or(ctx.now, |cart| cart.promotion_time(ctx.now)),
+            };
+            shelf::unit_price(&item, &basis)
+        }
         Some(_) => (ctx.reference.price_at(&item, pinned), None),
     };
 

@@ -14,7 +14,7 @@ use model::{
 use money::{Money, apportion};
 
 use crate::operations::day;
-use crate::pricing::reprice;
+use crate::pricing::{reprice, shelf};
 use crate::{Context, price_cart};
 
 /// Whether `event` sells more than the cart already contains.
@@ -45,12 +45,16 @@ pub(crate) fn update_for_new_items(
     }
 
     let then = cart.promotion_time(ctx.now).into();
-    if ctx.reference.version() <= cart.book && !ctx.book.may_change_between(then, ctx.now.into()) {
+    if ctx.reference.version() <= cart.book
+        && !ctx.book.may_change_between(then, ctx.now.into())
+        && !shelf::may_have_ended(cart, ctx.now)
+    {
         return None;
     }
 
     let before = ctx.price(cart);
-    let (mut newer, changes) = reprice::with_latest_prices(cart, ctx.reference, ctx.now);
+    let (mut newer, changes) =
+        reprice::with_latest_prices(cart, ctx.reference, ctx.latest_book, ctx.now);
     let price = |cart: &Cart| price_cart(cart, ctx.latest_book, ctx.now, ctx.currency());
 
     let kept = Box::new(KeptPrices {
@@ -70,6 +74,7 @@ pub(crate) fn update_for_new_items(
         book: newer.book,
         prices: changes.prices,
         items: changes.items,
+        shelves: changes.shelves,
         before: before.total,
         due: price(&newer).total,
         as_of: Some(ctx.now),

@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use catalog::{ItemId, Reference};
-use model::{Cart, CartEvent, CartPhase, Event, Line, LocalTime, Refusal};
+use model::{Cart, CartEvent, CartPhase, Event, Line, LocalTime, Refusal, ShelfTerms};
 use money::{Currency, Money, UnitPrice};
 use promotions::{CompiledBook, changes_between};
 
@@ -17,6 +17,7 @@ use crate::cart::open::editable_cart;
 use crate::input::check_line_cost;
 use crate::pricing::limits;
 use crate::pricing::price::{build_basket, build_shopper};
+use crate::pricing::shelf::{self, PriceBasis};
 use crate::register::evolve_cart;
 use crate::{Context, Decider, Decision, price_cart};
 
@@ -133,6 +134,7 @@ impl RepricedCart {
             book: self.cart.book,
             prices: self.changes.prices.clone(),
             items: self.changes.items.clone(),
+            shelves: self.changes.shelves.clone(),
             before,
             due: self.due,
             as_of: self.cart.terms.as_of,
@@ -149,11 +151,14 @@ fn repriced(
 ) -> Option<RepricedCart> {
     let newest = reference.version();
     let currency = reference.settings().currency;
-    if newest <= cart.book && !promotions_changed(cart, book, now, currency) {
+    if newest <= cart.book
+        && !promotions_changed(cart, book, now, currency)
+        && !shelf::may_have_ended(cart, now)
+    {
         return None;
     }
 
-    let (newer, changes) = with_latest_prices(cart, reference, now);
+    let (newer, changes) = with_latest_prices(cart, reference, book, now);
     let due = price_cart(&newer, book, now, currency).total;
     Some(RepricedCart {
         cart: newer,
@@ -168,18 +173,33 @@ pub(crate) struct LineChanges {
     pub prices: BTreeMap<u32, UnitPrice>,
     /// The items that the lines' have been merged into. The newer book's promotions name only those.
     pub items: BTreeMap<u32, ItemId>,
+    pub shelves: BTreeMap<u32, Option<Box<ShelfTerms>>>,
 }
 
 /// Returns the cart with the latest price book and the promotions of `now`, and the changes to its lines.
 pub(crate) fn with_latest_prices(
     cart: &Cart,
     reference: &dyn Reference,
+    book: &CompiledBook,
     now: LocalTime,
 ) -> (Cart, LineChanges) {
+    let basis = PriceBasis {
+        reference,
+        version: reference.version(),
+        book,
+        lane: cart.terms.place.lane,
+        at: now,
+    };
+
     let mut changes = LineChanges::default();
     for line in cart.live_lines() {
-        if let Some(price) = newer_price(line, cart, reference) {
-            changes.prices.insert(line.number, price);
+        if let Some((price, terms)) = latest_price(line, cart, &basis) {
+            if price != line.exact_price() {
+                changes.prices.insert(line.number, price);
+            }
+            if terms != line.detail.shelf {
+                changes.shelves.insert(line.number, terms);
+            }
         }
 
         let current = reference.current_id(&line.item);
@@ -189,13 +209,23 @@ pub(crate) fn with_latest_prices(
     }
 
     let mut newer = cart.clone();
-    newer.reprice(reference.version(), &changes.prices, &changes.items);
+    newer.reprice(
+        reference.version(),
+        &changes.prices,
+        &changes.items,
+        &changes.shelves,
+    );
     newer.terms.as_of = Some(now);
     (newer, changes)
 }
 
-/// Returns the item's new price, if the line uses the item's regular price and that price has changed.
-fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<UnitPrice> {
+/// Returns the item's latest price and the terms of its label, if the line uses the item's regular price.
+fn latest_price(
+    line: &Line,
+    cart: &Cart,
+    basis: &PriceBasis<'_>,
+) -> Option<(UnitPrice, Option<Box<ShelfTerms>>)> {
+    let reference = basis.reference;
     let detail = &line.detail;
     if line.price_override.is_some() || detail.returned.is_some() || line.is_non_merchandise() {
         return None;
@@ -204,13 +234,13 @@ fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<Un
     let item = reference.item(&line.item)?;
     let has_regular_price = !item.selling.open_price
         && line.quantity.unit() == item.sold_by
-        && line.exact_price() == reference.charged_price_at(&item, cart.book);
+        && (detail.shelf.is_some()
+            || line.exact_price() == reference.charged_price_at(&item, cart.book));
 
     let item = reference
         .current_item(&item.id)
         .filter(|it| it.sold_by == item.sold_by && !it.selling.open_price)?;
-    let price = reference.charged_price_at(&item, reference.version());
-    let changed = has_regular_price && price != line.exact_price();
+    let (price, terms) = shelf::unit_price(&item, basis);
     let bounded = check_line_cost(line.quantity, price.ceiling, line.deposit).is_ok();
-    (changed && bounded).then_some(price)
+    (has_regular_price && bounded).then_some((price, terms))
 }

@@ -5,42 +5,64 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{BookVersion, Item};
+use catalog::{BookVersion, Item, Reference};
 use model::{Cart, Line, LineTotal, LocalTime, PromotionTotal, SaleSite, ShelfTerms};
 use money::{Money, Rounding, UnitPrice};
+use promotions::CompiledBook;
 
-use crate::Context;
+/// The prices and promotions that a line gets.
+pub(crate) struct PriceBasis<'a> {
+    pub reference: &'a dyn Reference,
+    pub version: BookVersion,
+    pub book: &'a CompiledBook,
+    pub lane: u32,
+    pub at: LocalTime,
+}
 
 /// Returns the unit price of a line that sells an item at its regular price, and the terms of its label.
 pub(crate) fn unit_price(
     item: &Item,
-    cart: Option<&Cart>,
-    version: BookVersion,
-    ctx: &Context<'_>,
+    basis: &PriceBasis<'_>,
 ) -> (UnitPrice, Option<Box<ShelfTerms>>) {
-    let mut price = ctx.reference.charged_price_at(item, version);
-    let Some(label) = ctx.reference.guaranteed_label(item, version) else {
+    let PriceBasis {
+        reference,
+        version,
+        at,
+        ..
+    } = *basis;
+    let mut price = reference.charged_price_at(item, version);
+    let Some(label) = reference.guaranteed_label(item, version) else {
         return (price, None);
     };
 
     let mut terms = ShelfTerms::default();
-    let at = cart.map_or(ctx.now, |cart| cart.promotion_time(ctx.now));
     if let Some(promised) = label.sale_price_on(&at.business_day().to_string())
         && !failpoints::is("sale-label-ends-early")
     {
-        price = price_that_reduces_to(promised, item, price, at, ctx);
+        price = price_that_reduces_to(promised, item, price, basis);
         terms.sale_price = Some(promised);
         terms.discount_name = i18n::register::SHELF_PRICE
-            .localize(ctx.locale())
+            .localize(reference.settings().locale())
             .to_owned();
     }
 
-    let listed = ctx.reference.price_at(item, version);
+    let listed = reference.price_at(item, version);
     terms.waiting_price = (listed != price).then_some(listed.ceiling);
     (
         price,
         (terms != ShelfTerms::default()).then(|| Box::new(terms)),
     )
+}
+
+/// Returns whether the sale on one of a cart's labels may have ended since the cart was priced.
+pub(crate) fn may_have_ended(cart: &Cart, now: LocalTime) -> bool {
+    let has_sale = |line: &Line| {
+        line.detail
+            .shelf
+            .as_ref()
+            .is_some_and(|it| it.sale_price.is_some())
+    };
+    cart.promotion_time(now).business_day() != now.business_day() && cart.live_lines().any(has_sale)
 }
 
 /// Returns the highest price up to `regular` that today's promotions reduce to at most `promised`. That is `regular`
@@ -49,14 +71,13 @@ fn price_that_reduces_to(
     promised: Money,
     item: &Item,
     regular: UnitPrice,
-    at: LocalTime,
-    ctx: &Context<'_>,
+    basis: &PriceBasis<'_>,
 ) -> UnitPrice {
-    let place = SaleSite::from_settings(&ctx.settings(), ctx.lane_number).to_location();
+    let place = SaleSite::from_settings(&basis.reference.settings(), basis.lane).to_location();
     let mut item = item.clone();
     let mut is_honored = |price: UnitPrice| {
         item.set_price(price);
-        let offer = ctx.book.shelf_offer(&item, &place, at.into());
+        let offer = basis.book.shelf_offer(&item, &place, basis.at.into());
         offer.map_or(price.ceiling, |it| it.price) <= promised
     };
     if is_honored(regular) {
