@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
     Item, ItemCode, ItemId, ItemPhoto, Recall, Record, RecordId, RecordWrite, Reference, Relink,
-    Settings, TaxCategory,
+    Settings, ShelfLabel, TaxCategory,
 };
 use i18n::{Note, exception};
 use itertools::Itertools;
@@ -507,6 +507,10 @@ impl StoreView<'_> {
         let stands_for_own = |id: &ItemId| self.is_own(id) || merged_into.contains(id);
         let mut published = Vec::new();
         for (chains, merged) in by_target.into_values() {
+            writes.extend(
+                self.inherited_label(chains, &merged)?
+                    .map(|it| Record::Label(it).into()),
+            );
             if self.unadopted_item(&chains.id)?.is_none() {
                 published.extend(self.kept_values(chains, &merged, &stands_for_own, &relink)?);
             }
@@ -516,6 +520,28 @@ impl StoreView<'_> {
             published,
             ..Edit::new(author, Vec::new())
         }))
+    }
+
+    /// Returns the lowest of the labels that are still on the shelves of merged items, unless their replacement's is lower.
+    fn inherited_label(&self, chains: &Item, merged: &[&Item]) -> Result<Option<ShelfLabel>> {
+        let settings = self.settings();
+        let known = self.shelf_label(&chains.id)?;
+
+        let mut labels = Vec::from_iter(known.clone());
+        for own in merged.iter().filter(|it| !it.archived) {
+            let assumed = settings.guarantees(own).then(|| ShelfLabel::regular(own));
+            labels.extend(self.shelf_label(&own.id)?.or(assumed));
+        }
+
+        let lowest = labels.into_iter().min_by_key(|label| {
+            let comparable = label.in_unit_of(chains);
+            comparable.map_or(i64::MAX, |it| it.price.hundredths())
+        });
+        let inherited = lowest.map(|label| ShelfLabel {
+            item: chains.id.clone(),
+            ..label
+        });
+        Ok(inherited.filter(|label| Some(label) != known.as_ref()))
     }
 
     fn merge_item(&self, duplicate: &Duplicate) -> Result<Vec<RecordWrite>> {
@@ -545,17 +571,6 @@ impl StoreView<'_> {
                     ..recall.clone()
                 })
             }));
-        }
-
-        // The shelf still has the label of the store's own item.
-        let assumed = || {
-            self.settings()
-                .guarantees(own)
-                .then(|| catalog::ShelfLabel::regular(own))
-        };
-        if let Some(label) = self.shelf_label(&own.id)?.or_else(assumed) {
-            let item = item.clone();
-            writes.push(Record::Label(catalog::ShelfLabel { item, ..label }).into());
         }
 
         let photo = self.photo(&own.id)?;

@@ -503,3 +503,39 @@ async fn a_pilot_and_another_regions_own_copy_are_the_same_stock() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn every_item_that_replaces_a_stores_own_keeps_the_price_on_its_label() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        let flavors = format!(
+            "item_id,description,price,codes\n5,Thing 0,2.00,{}",
+            BARCODES.join(";")
+        );
+        run.shops[1].import(&flavors, run.now_ms);
+
+        let mut settings = catalog::Settings::clone(&run.shops[1].view().settings());
+        settings
+            .shelf_guarantee
+            .insert(run.shops[1].scan("5").unwrap().category(), true);
+        run.shops[1].edit(
+            Edit::new("owner", vec![Record::Settings(settings)]),
+            run.now_ms,
+        );
+        run.sync_all().await;
+
+        let [one, other] = BARCODES;
+        run.publish(format!(
+            "{HEADER}\n80,Thing 0,2.50,{one}\n81,Thing 0 light,2.50,{other}"
+        ))
+        .await;
+        run.sync_all().await;
+
+        for (barcode, id) in [(one, "80"), (other, "81")] {
+            let (store, item) = (run.shops[1].view(), run.shops[1].scan(barcode).unwrap());
+            let charged = store.charged_price_at(&item, store.version());
+            assert_eq!((item.id.0.as_str(), charged.ceiling.minor()), (id, 200));
+        }
+    })
+    .await;
+}
