@@ -217,3 +217,36 @@ async fn a_published_increase_waits_for_a_scan_that_needs_no_quorum() {
     publish(&store, "28.00");
     expect_price(&store.lanes[1], "K1", Some(2800)).await;
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium and label readers; run with --include-ignored"]
+async fn a_label_for_a_later_day_has_all_changes_until_then() {
+    let Some(browser) = Browser::start().filter(|_| has_readers()) else {
+        return;
+    };
+    let store = start_office(1, false).await;
+    let lane = &store.lanes[0];
+    lane.import(
+        "items",
+        "item_id,description,department,price,tax\nK1,Zinc Kettle,Kitchen,30.00,none\n",
+    )
+    .await;
+
+    let today = lane.view().await.now.business_day();
+    for (days, column, value) in [(2, "price", "34.00"), (3, "description", "Zinc Pot")] {
+        let starts = today.after_days(days);
+        lane.import(
+            "items",
+            &format!("item_id,{column},valid_from\nK1,{value},{starts}T06:00\n"),
+        )
+        .await;
+    }
+
+    browser.open(&lane_link(lane));
+    let label = print(
+        &browser,
+        &format!("category=kitchen&day={}", today.after_days(4)),
+    )
+    .remove(0);
+    assert_contains!(label.text, "Zinc Pot", "$34.00");
+}

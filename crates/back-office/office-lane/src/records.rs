@@ -100,14 +100,30 @@ impl RecordCache {
         records.promotions = store.promotions_at(version)?.unwrap_or_default();
         records.settings = store.settings();
         records.tag = store.store_tag();
+
         records.scheduled.clear();
+        let mut scheduled_items = BTreeMap::new();
         for id in &scheduled {
             let Some(set) = store.scheduled_change_set(id)? else {
                 continue;
             };
             let mut upcoming = Vec::new();
             for change in set.changes {
-                upcoming.extend(preview(store, &records, change)?);
+                let write = change.scheduled_write(id.ms);
+                let Some(mut record) = preview(store, &records, change)? else {
+                    continue;
+                };
+
+                // An item's change builds on those that start before it.
+                if let Record::Item(_) = record {
+                    if let Some(earlier) = scheduled_items.get(&record.key())
+                        && let Some(both) = write.and_then(|it| it.apply(Some(earlier)))
+                    {
+                        record = both;
+                    }
+                    scheduled_items.insert(record.key(), record.clone());
+                }
+                upcoming.push(record);
             }
             if upcoming.is_empty() {
                 continue;
