@@ -153,3 +153,33 @@ async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_alread
         .click("Take out of stock")
         .expect("never received or counted");
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+async fn free_goods_change_neither_the_total_of_an_order_nor_the_cost_of_other_lines() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let store = start_office(1, false).await;
+    store.lanes[0].import("items", ITEMS).await;
+    browser.open(&lane_link(&store.lanes[0]));
+
+    let add_free_mugs = || {
+        browser.enter("code", "M1");
+        browser.submit(&[("quantity", "4"), ("cost", "0")], "Add to list");
+        browser.click("Save anyway").expect("Added 4 ×");
+    };
+
+    browser.expect_at("/stock/orders/new?supplier=Cloverlea", "Zinc Kettle");
+    browser.click("css:main form[method=post] button.go");
+    add_free_mugs();
+    browser.click("Place order").expect("Zebra Mug");
+    let (_, csv) = browser.fetch(&browser.url().replace("/order?", "/order/csv?"));
+    assert_contains!(csv, "Zebra Mug,8,each,,,1.00");
+
+    start_delivery(&browser, "Mixed");
+    add_free_mugs();
+    add_line(&browser, "M1", "6");
+    browser.click("Add to stock").expect("Stock was updated.");
+    assert_stock(&browser, "M1", "10", "12.00");
+}

@@ -138,9 +138,7 @@ impl StoreView<'_> {
         }
 
         for delivery in sheets.iter().filter(|it| it.delivers(sheet)) {
-            let entered = WorksheetLine::totals(self.worksheet_lines(&delivery.id)?).into_iter();
-            let substitutes =
-                BTreeMap::from_iter(entered.filter_map(|it| Some((it.item, it.substitutes?))));
+            let mut arrived = BTreeMap::<ItemId, i64>::new();
 
             for moved in self
                 .delivered_lines(&delivery.id)?
@@ -150,9 +148,22 @@ impl StoreView<'_> {
                 update(&moved.item, &|line| {
                     line.received_milli = line.received_milli.saturating_add(moved.milli)
                 });
-                if let Some(ordered) = substitutes.get(&moved.item) {
+                crate::accumulate(arrived.entry(moved.item.clone()).or_default(), moved.milli);
+            }
+
+            // A correction may have left less than was entered.
+            for entered in self
+                .worksheet_lines(&delivery.id)?
+                .iter()
+                .filter(|it| !it.is_removed)
+            {
+                if let Some(ordered) = &entered.substitutes
+                    && let Some(left) = arrived.get_mut(&entered.item)
+                {
+                    let milli = entered.count.milli.min(*left);
+                    *left -= milli;
                     update(ordered, &|line| {
-                        line.substituted_milli = line.substituted_milli.saturating_add(moved.milli);
+                        crate::accumulate(&mut line.substituted_milli, milli)
                     });
                 }
             }

@@ -149,15 +149,32 @@ pub struct WorksheetLine {
 }
 
 impl WorksheetLine {
+    fn add(&mut self, other: &WorksheetLine) {
+        let milli = self.count.milli.saturating_add(other.count.milli);
+        self.cost = match (self.cost, other.cost) {
+            (Some(own), Some(others)) => {
+                let difference = others.scaled.saturating_sub(own.scaled);
+                let scaled = own.scaled.saturating_add(money::pro_rata(
+                    difference,
+                    other.count.milli,
+                    milli,
+                ));
+                Some(UnitCost { scaled, ..own })
+            }
+            (own, others) => own.or(others),
+        };
+        self.count.milli = milli;
+    }
+
     /// Adds up the lines of each item and lot. An item that was found in several places counts as of the
-    /// moment when it was first found.
+    /// moment when it was first found. Its cost is the weighted mean of those that were entered.
     pub fn totals(mut lines: Vec<WorksheetLine>) -> Vec<WorksheetLine> {
         lines.retain(|line| !line.is_removed);
         lines.sort_by_cached_key(|line| (line.item.clone(), line.lot.clone(), line.at.unix_ms));
         lines.dedup_by(|later, first| {
             let is_same = (&later.item, &later.lot) == (&first.item, &first.lot);
             if is_same {
-                first.count.milli = first.count.milli.saturating_add(later.count.milli);
+                first.add(later);
             }
             is_same
         });

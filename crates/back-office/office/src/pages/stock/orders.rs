@@ -1,5 +1,7 @@
 //! Purchase orders: their list, one order with what has arrived for it, and suppliers' invoices.
 
+use std::collections::BTreeSet;
+
 use catalog::{Permission, RecordId};
 use itertools::Itertools;
 use ledger::{InvoiceCheck, Worksheet, WorksheetLine, WorksheetState};
@@ -415,20 +417,20 @@ pub(super) fn review_delivery(
     order: &PurchaseOrder,
     lines: &[WorksheetLine],
 ) -> Vec<i18n::Note> {
-    let mut beyond = Vec::new();
-    let mut dearer = Vec::new();
-    for line in WorksheetLine::totals(lines.to_vec()) {
+    let mut beyond = BTreeSet::new();
+    let mut dearer = BTreeSet::new();
+    for line in lines {
         let name = super::item_name(records, &line.item).to_owned();
         let ordered = order.line(line.substitutes.as_ref().unwrap_or(&line.item));
         if ordered.is_none_or(|it| entered_milli(it, lines) > it.outstanding_milli()) {
-            beyond.push(name.clone());
+            beyond.insert(name.clone());
         }
         if line
             .cost
             .zip(ordered.and_then(|it| it.cost))
             .is_some_and(|(billed, agreed)| billed.scaled > agreed.scaled)
         {
-            dearer.push(name);
+            dearer.insert(name);
         }
     }
 

@@ -4,6 +4,7 @@
 use std::cmp::Reverse;
 
 use catalog::RecordId;
+use itertools::Itertools;
 use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::{Markup, html};
 use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
@@ -403,12 +404,13 @@ pub(super) fn add(cx: &Cx) -> PageResult {
         _ => {}
     }
 
-    if cx.has("mode") && line.cost.is_none() {
-        // Correcting a quantity keeps the cost that was entered before.
-        line.cost = earlier
-            .into_iter()
+    if cx.param("mode") == "replace" && line.cost.is_none() {
+        // Correcting a quantity keeps the cost that was entered before, if there is only one.
+        let mut costs = earlier
+            .iter()
             .filter(|it| it.item == item.id)
-            .find_map(|it| it.cost);
+            .map(|it| it.cost);
+        line.cost = costs.all_equal_value().ok().flatten();
     }
     let id = cx.param("id");
     let message = t!(
