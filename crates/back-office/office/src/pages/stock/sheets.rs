@@ -2,6 +2,7 @@
 //! count is blind.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use catalog::RecordId;
 use itertools::Itertools;
@@ -130,13 +131,15 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     };
 
     let mut lines = lines;
-    if is_open && cx.may(Permit::Costs) {
+    if !cx.may(Permit::Costs) {
+        hide_others_costs(cx, &sheet, &mut lines)?;
+    } else if is_open {
         read_ledger(cx, |store| store.fill_in_costs(&sheet, &mut lines))?;
     }
 
     let total = sum(lines
         .iter()
-        .filter_map(|line| Some(visible_cost(cx, line)?.value_minor(line.count.milli))));
+        .filter_map(|line| Some(line.cost?.value_minor(line.count.milli))));
     let total = html! { @if total > 0 { b { (cx.money(amount(cx, total))) } } };
     let list = table(cx, &records, &sheet, &lines);
 
@@ -186,13 +189,20 @@ fn posted(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
     })
 }
 
-/// People may always check the costs that they typed themselves.
-fn visible_cost(cx: &Cx, line: &WorksheetLine) -> Option<money::UnitCost> {
-    if cx.may(Permit::Costs) || line.by.0 == cx.viewer.actor.name {
-        line.cost
-    } else {
-        None
+/// Removes the costs that the viewer may not have typed. A line that replaces someone else's keeps its cost.
+fn hide_others_costs(cx: &Cx, sheet: &Worksheet, lines: &mut [WorksheetLine]) -> OfficeResult<()> {
+    let is_own = |line: &WorksheetLine| line.by.0 == cx.viewer.actor.name;
+    let entered = read_ledger(cx, |store| store.worksheet_lines(&sheet.id))?;
+    let by_others = entered.iter().filter(|it| it.cost.is_some() && !is_own(it));
+    let hidden = BTreeSet::from_iter(by_others.map(|it| &it.item));
+
+    for line in lines
+        .iter_mut()
+        .filter(|it| !is_own(it) || hidden.contains(&it.item))
+    {
+        line.cost = None;
     }
+    Ok(())
 }
 
 fn line_form(
@@ -343,7 +353,7 @@ fn table<'a>(
             quantity_cell(cx, records, &line.item, line.count.milli),
         ];
         if is_delivery {
-            let cost = visible_cost(cx, line);
+            let cost = line.cost;
             let each = cost.map(|cost| DataCell::new(html! { (cost_text(cx, cost)) }, cost));
             let value = cost.map(|cost| cost.value_minor(line.count.milli));
             cells.extend([each.unwrap_or_default(), amount_cell(cx, value)]);
@@ -515,8 +525,7 @@ fn review_never_stocked(
             .is_some_and(|it| it.selling.is_kit());
         !is_kit && stock.of(item).milli.is_none()
     };
-    let unknown =
-        std::collections::BTreeSet::from_iter(lines.iter().map(|it| &it.item).filter(is_unknown));
+    let unknown = BTreeSet::from_iter(lines.iter().map(|it| &it.item).filter(is_unknown));
 
     let first = unknown.first().map(|id| item_name(records, id));
     Ok(first.map(|name| {
