@@ -183,3 +183,26 @@ async fn free_goods_change_neither_the_total_of_an_order_nor_the_cost_of_other_l
     browser.click("Add to stock").expect("Stock was updated.");
     assert_stock(&browser, "M1", "10", "12.00");
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+async fn a_new_suppliers_price_list_drops_the_old_code_and_case() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let store = start_office(1, false).await;
+    let items = "item_id,gtin,description,department,price,tax,min_stock,supplier,supplier_code,case_size\n\
+                 K1,4006381333931,Zinc Kettle,Kitchen,30.00,none,8,Acme,A-1,6\n\
+                 M1,,Zebra Mug,Kitchen,6.00,none,,Cloverlea,,\n";
+    store.lanes[0].import("items", items).await;
+    browser.open(&lane_link(&store.lanes[0]));
+
+    browser.open("/items/import?purpose=supplier-prices&supplier=Cloverlea");
+    browser.upload("list.csv", b"gtin,cost\n4006381333931,11.00\n");
+    browser.click("Import these changes");
+
+    place_order(&browser);
+    let (_, csv) = browser.fetch(&browser.url().replace("/order?", "/order/csv?"));
+    assert_contains!(csv, "Zinc Kettle,8,each,,,11.00");
+    assert!(!csv.contains("A-1"), "{csv}");
+}

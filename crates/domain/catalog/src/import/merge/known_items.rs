@@ -230,7 +230,12 @@ impl Merger {
         };
 
         let before = item.import_cells();
+        let was_anothers = item.selling.supplier.is_some() && !item.is_supplied_by(&supplier);
         let how = &mut item.selling;
+        if was_anothers {
+            how.supplier_code = None;
+            how.case_size = None;
+        }
         how.supplier = Some(supplier);
         if patch.has_value("item_id") {
             how.supplier_code = Some(patch.get("item_id").to_owned());

@@ -11,13 +11,15 @@ use crate::{
 };
 
 /// The fields that another column can change, as a price ends an open price and an id can be a barcode.
-const DERIVED_FIELDS: [&str; 6] = ItemValue::fields([
+const DERIVED_FIELDS: [&str; 8] = ItemValue::fields([
     Record::PRICE,
     Record::CODES,
     "open_price",
     "fee",
     "archived",
     "ebt_eligible",
+    "supplier_code",
+    "case_size",
 ]);
 
 impl RowPatch {
