@@ -1261,6 +1261,7 @@ orders-suggested = Suggested
 orders-lead = Days until delivery, which are added: { $days }
 orders-demand = { $sold } sold in { $stocked } days in stock = { $daily } a day, × { $days } days = { $expected }.
 orders-no-demand = No sales in the last six weeks.
+orders-unknown-demand = Only the store knows the sales of this item.
 orders-minimum = Plus a minimum stock of { $quantity }.
 orders-supply = Less { $stock } in stock and { $incoming } on the way.
 orders-uncounted = Never counted.

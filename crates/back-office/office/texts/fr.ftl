@@ -1260,6 +1260,7 @@ orders-suggested = Suggestion
 orders-lead = S’y ajoutent les jours avant la livraison : { $days }
 orders-demand = { $sold } vendus en { $stocked } jours en stock = { $daily } par jour, × { $days } jours = { $expected }.
 orders-no-demand = Aucune vente depuis six semaines.
+orders-unknown-demand = Seul le magasin connaît les ventes de cet article.
 orders-minimum = Plus un stock minimum de { $quantity }.
 orders-supply = Moins { $stock } en stock et { $incoming } à recevoir.
 orders-uncounted = Jamais compté.

@@ -89,6 +89,13 @@ pub(super) fn reportable(
     let mut sheets = store.worksheets()?;
     sheets.sort_by_key(|it| Reverse(it.at.unix_ms));
 
+    // Head office may know a discarded draft as a placed order.
+    for sheet in &mut sheets {
+        if sheet.kind == WorksheetKind::Order && sheet.state == WorksheetState::Discarded {
+            sheet.state = WorksheetState::Closed;
+        }
+    }
+
     let at_stage = |stage| {
         sheets
             .iter()

@@ -232,6 +232,8 @@ fn arithmetic(
             @if demand.sold_milli > 0 {
                 (t!(cx, "orders-demand", sold = number(demand.sold_milli), stocked = demand.days_in_stock,
                     daily = number(daily), days = figures.days, expected = number(figures.expected_milli())))
+            } @else if cx.site.is_head_office && stock.milli.is_none() {
+                (t!(cx, "orders-unknown-demand"))
             } @else { (t!(cx, "orders-no-demand")) }
         }
         small {
