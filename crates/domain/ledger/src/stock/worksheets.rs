@@ -2,7 +2,7 @@
 //!
 //! A worksheet changes no stock until it is posted. It is journaled so that several people can fill it in at
 //! different lanes, and so that it survives the loss of a lane. The latest version of each row wins, in any
-//! order of arrival.
+//! order of arrival, except that only an undo replaces a posted worksheet.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -123,6 +123,13 @@ impl Worksheet {
             .max_by_key(|at| at.unix_ms)
             .unwrap_or_else(|| day.start(hour, now));
         (day < now.business_day_starting_at(hour)).then_some(moment)
+    }
+
+    /// Returns the round, and whether it has moved stock. No later version can take that back.
+    fn progress(&self) -> (u32, bool) {
+        let has_moved_stock =
+            self.state == WorksheetState::Posted && self.kind != WorksheetKind::Order;
+        (self.round, has_moved_stock)
     }
 
     /// Returns the name with which the movements of the current round begin.
@@ -465,7 +472,7 @@ impl Rules<'_> {
         match new {
             WorksheetRow::Sheet(sheet) => {
                 self.report_repeated_posting(entry, sheet)?;
-                self.keep_latest(&format!("sheet/{}", sheet.id), stamp, sheet)?;
+                self.keep_furthest(stamp, sheet)?;
                 if sheet.kind == WorksheetKind::Delivery && sheet.state == WorksheetState::Posted {
                     self.report_repeated_delivery(entry, sheet)?;
                 }
@@ -480,6 +487,15 @@ impl Rules<'_> {
                 self.keep_latest(&format!("line/{}/{}", line.sheet, line.id), stamp, line)
             }
         }
+    }
+
+    fn keep_furthest(&mut self, stamp: Stamp, sheet: &Worksheet) -> Result<()> {
+        let key = format!("sheet/{}", sheet.id);
+        let known: Option<(Stamp, Worksheet)> = self.row(Table::Worksheet, &key)?;
+        if known.is_some_and(|(latest, it)| (it.progress(), latest) > (sheet.progress(), stamp)) {
+            return Ok(());
+        }
+        self.put_row(Table::Worksheet, key, &(stamp, sheet))
     }
 
     fn keep_latest<T: Serialize + DeserializeOwned>(

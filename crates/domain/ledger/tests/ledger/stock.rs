@@ -389,13 +389,48 @@ fn news(transfer: StockTransfer) -> Fact {
     })
 }
 
+fn worksheet_fact(row: WorksheetRow) -> Fact {
+    Fact::Worksheet(Box::new(row))
+}
+
+fn open_delivery() -> ledger::Worksheet {
+    let kind = model::WorksheetKind::Delivery;
+    ledger::Worksheet::new("one".to_owned(), kind, "", "102".into(), fixed_time())
+}
+
+#[test]
+fn a_posted_worksheet_stays_posted_whatever_a_disconnected_lane_does_with_it() {
+    use ledger::WorksheetState::{Discarded, Open, Posted};
+
+    for states in [
+        [Posted, Discarded],
+        [Discarded, Posted],
+        [Posted, Open],
+        [Open, Posted],
+    ] {
+        let (mut store, mut a, mut b) = two_lanes();
+
+        for (lane, state) in [&mut a, &mut b].into_iter().zip(states) {
+            let sheet = ledger::Worksheet {
+                state,
+                ..open_delivery()
+            };
+            store.ingest(&[lane.write(worksheet_fact(WorksheetRow::Sheet(sheet)))]);
+        }
+        assert_eq!(
+            store.view().worksheet("one").unwrap().unwrap().state,
+            Posted,
+            "{states:?}"
+        );
+    }
+}
+
 #[test]
 fn a_worksheet_that_two_lanes_post_raises_an_exception_unless_it_was_reopened() {
     for (second_round, expected) in [(0, &[ExceptionKind::DeliveredTwice][..]), (1, &[])] {
         let (mut store, mut a, mut b) = two_lanes();
 
         for (lane, round) in [(&mut a, 0), (&mut b, second_round)] {
-            let kind = model::WorksheetKind::Delivery;
             let sheet = ledger::Worksheet {
                 state: ledger::WorksheetState::Posted,
                 round,
@@ -403,9 +438,9 @@ fn a_worksheet_that_two_lanes_post_raises_an_exception_unless_it_was_reopened() 
                     lane: lane.lane,
                     seen: Vec::new(),
                 }),
-                ..ledger::Worksheet::new("one".to_owned(), kind, "", "102".into(), fixed_time())
+                ..open_delivery()
             };
-            store.ingest(&[lane.write(Fact::Worksheet(Box::new(WorksheetRow::Sheet(sheet))))]);
+            store.ingest(&[lane.write(worksheet_fact(WorksheetRow::Sheet(sheet)))]);
         }
         assert_eq!(open_kinds(&store), expected);
     }
