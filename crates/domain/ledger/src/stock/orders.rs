@@ -11,9 +11,9 @@ use model::{OrderStage, PurchaseOrder, PurchaseOrderLine, SupplierInvoice, Works
 use money::UnitCost;
 
 use super::position::Stamp;
-use super::worksheets::{Worksheet, WorksheetLine, WorksheetState};
+use super::worksheets::{Worksheet, WorksheetLine, WorksheetPosting, WorksheetState};
 use crate::log::apply::Rules;
-use crate::{Entry, ExceptionKind, Result, StoreView, Table};
+use crate::{Entry, ExceptionKind, LaneId, Result, Seq, StoreView, Table};
 
 const REVISION_KEY: &[u8] = b"revision";
 
@@ -58,6 +58,12 @@ impl Worksheet {
         self.state == WorksheetState::Posted && self.order.as_ref() == Some(&order.id)
     }
 
+    fn current_posting(&self) -> Option<&WorksheetPosting> {
+        self.posting
+            .as_ref()
+            .filter(|_| self.state == WorksheetState::Posted)
+    }
+
     /// Returns whether the lane that posted this worksheet knew that `other` had been posted.
     fn was_posted_after(&self, other: &Worksheet) -> bool {
         let Some((own, other)) = self.posting.as_ref().zip(other.posting.as_ref()) else {
@@ -73,7 +79,27 @@ impl Worksheet {
     }
 }
 
+impl WorksheetPosting {
+    fn has_seen(&self, stamp: Stamp) -> bool {
+        let holds = |(lane, end): &(LaneId, Seq)| lane.tag() == stamp.lane && stamp.seq < *end;
+        self.lane.tag() == stamp.lane || self.seen.iter().any(holds)
+    }
+}
+
 impl StoreView<'_> {
+    /// Returns the lines of a posted delivery or return that were entered or removed without the posting lane's knowledge.
+    pub fn unseen_lines(&self, sheet: &Worksheet) -> Result<Vec<WorksheetLine>> {
+        let Some(posting) = sheet.current_posting() else {
+            return Ok(Vec::new());
+        };
+
+        let rows = self
+            .stamped_worksheet_rows(&format!("line/{}/", sheet.id))?
+            .into_iter();
+        let unseen = rows.filter(|(stamp, _)| !posting.has_seen(*stamp));
+        Ok(unseen.map(|(_, line)| line).collect())
+    }
+
     /// Returns a number that changes whenever an order may have.
     pub fn orders_revision(&self) -> Result<u64> {
         self.row_or_default(Table::Worksheet, REVISION_KEY)
@@ -319,24 +345,58 @@ impl Rules<'_> {
         self.put_row(Table::Worksheet, REVISION_KEY, &revision.wrapping_add(1))
     }
 
-    /// Raises an exception if another lane has posted the same round of a worksheet, perhaps with other lines.
-    pub(super) fn report_repeated_posting(&mut self, entry: &Entry, new: &Worksheet) -> Result<()> {
-        let posted_by = |sheet: &Worksheet| {
-            let posting = sheet.posting.as_ref()?;
-            (sheet.state == WorksheetState::Posted && sheet.round == new.round)
-                .then_some(posting.lane)
-        };
-        let known = self.view().worksheet(&new.id)?;
-        let lanes = posted_by(new).zip(known.as_ref().and_then(posted_by));
-        if lanes.is_none_or(|(one, other)| one == other) {
+    /// Raises an exception if another lane has posted the same round of a worksheet, perhaps with other lines, or has
+    /// entered lines that the posting lane had not seen. `new` is not stored yet.
+    pub(super) fn report_concurrent_posting(
+        &mut self,
+        entry: &Entry,
+        new: &Worksheet,
+    ) -> Result<()> {
+        let known = self
+            .view()
+            .worksheet(&new.id)?
+            .filter(|it| it.round == new.round);
+        let postings = new
+            .current_posting()
+            .zip(known.as_ref().and_then(Worksheet::current_posting));
+        let is_repeated = postings.is_some_and(|(one, other)| one.lane != other.lane);
+
+        if is_repeated || !self.view().unseen_lines(new)?.is_empty() {
+            self.report_concurrent_work(entry, new)?;
+        }
+        Ok(())
+    }
+
+    /// Raises an exception if a line arrives for a worksheet that was posted without it.
+    pub(super) fn report_late_line(
+        &mut self,
+        entry: &Entry,
+        stamp: Stamp,
+        line: &WorksheetLine,
+    ) -> Result<()> {
+        if let Some(sheet) = self.view().worksheet(&line.sheet)?
+            && sheet
+                .current_posting()
+                .is_some_and(|it| !it.has_seen(stamp))
+        {
+            self.report_concurrent_work(entry, &sheet)?;
+        }
+        Ok(())
+    }
+
+    /// Raises at most one exception for each round of a worksheet.
+    fn report_concurrent_work(&mut self, entry: &Entry, sheet: &Worksheet) -> Result<()> {
+        let key = format!("reported/{}", sheet.document());
+        if self.view().row_or_default(Table::Worksheet, &key)? {
             return Ok(());
         }
+        self.put_row(Table::Worksheet, key, &true)?;
 
-        let day = new.moved.unwrap_or(new.at).business_day();
+        let day = sheet.moved.unwrap_or(sheet.at).business_day();
         let message = exception::WorksheetTwice { day }.note();
         self.raise_conflict(
             ExceptionKind::DeliveredTwice,
-            new.document(),
+            sheet.document(),
             entry.id(),
             message,
         )

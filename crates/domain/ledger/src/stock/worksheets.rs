@@ -471,7 +471,7 @@ impl Rules<'_> {
         let stamp = Stamp::from((hlc.wall_ms, hlc.counter, entry.lane.tag(), entry.seq));
         match new {
             WorksheetRow::Sheet(sheet) => {
-                self.report_repeated_posting(entry, sheet)?;
+                self.report_concurrent_posting(entry, sheet)?;
                 self.keep_furthest(stamp, sheet)?;
                 if sheet.kind == WorksheetKind::Delivery && sheet.state == WorksheetState::Posted {
                     self.report_repeated_delivery(entry, sheet)?;
@@ -484,6 +484,7 @@ impl Rules<'_> {
                 &(sheet.clone(), invoice.clone()),
             ),
             WorksheetRow::Line(line) => {
+                self.report_late_line(entry, stamp, line)?;
                 self.keep_latest(&format!("line/{}/{}", line.sheet, line.id), stamp, line)
             }
         }

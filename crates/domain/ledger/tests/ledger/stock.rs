@@ -426,6 +426,54 @@ fn a_posted_worksheet_stays_posted_whatever_a_disconnected_lane_does_with_it() {
 }
 
 #[test]
+fn lines_that_a_posting_has_not_seen_raise_one_exception_in_any_order() {
+    for (is_seen, posts_first) in [(false, false), (false, true), (true, false), (true, true)] {
+        let (mut store, mut a, mut b) = two_lanes();
+
+        let lines = ["1", "2"].map(|id| {
+            b.write(worksheet_fact(WorksheetRow::Line(ledger::WorksheetLine {
+                sheet: "one".to_owned(),
+                id: id.to_owned(),
+                item: "milk".into(),
+                lot: None,
+                count: Default::default(),
+                cost: None,
+                substitutes: None,
+                by: "102".into(),
+                at: fixed_time(),
+                is_removed: false,
+            })))
+        });
+        let end = if is_seen {
+            lines[1].seq + 1
+        } else {
+            lines[0].seq
+        };
+        let sheet = ledger::Worksheet {
+            state: ledger::WorksheetState::Posted,
+            posting: Some(ledger::WorksheetPosting {
+                lane: a.lane,
+                seen: vec![(b.lane, end)],
+            }),
+            ..open_delivery()
+        };
+        let posting = [a.write(worksheet_fact(WorksheetRow::Sheet(sheet.clone())))];
+
+        let mut batches = [&lines[..], &posting[..]];
+        batches.rotate_left(usize::from(posts_first));
+        for batch in batches {
+            store.ingest(batch);
+        }
+
+        let found = (
+            open_kinds(&store).len(),
+            store.view().unseen_lines(&sheet).unwrap().len(),
+        );
+        assert_eq!(found, if is_seen { (0, 0) } else { (1, 2) });
+    }
+}
+
+#[test]
 fn a_worksheet_that_two_lanes_post_raises_an_exception_unless_it_was_reopened() {
     for (second_round, expected) in [(0, &[ExceptionKind::DeliveredTwice][..]), (1, &[])] {
         let (mut store, mut a, mut b) = two_lanes();

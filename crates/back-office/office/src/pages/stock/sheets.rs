@@ -173,11 +173,36 @@ fn other_ways(cx: &Cx, sheet: &Worksheet, has_lines: bool) -> Markup {
     }
 }
 
+/// Lists what disconnected registers have entered on a worksheet while it was being finished.
+fn unseen_lines(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
+    let lines = read_ledger(cx, |store| store.unseen_lines(sheet))?;
+    if lines.is_empty() {
+        return Ok(html! {});
+    }
+
+    let records = cx.records()?;
+    let mut table = DataTable::new(cx, "unseen", title(cx, &records, sheet))
+        .column("stock-item")
+        .numeric("stock-quantity");
+    for line in &lines {
+        let sign = if line.is_removed { -1 } else { 1 };
+        table.row(vec![
+            name_cell(&records, &line.item, line.lot.as_deref()),
+            quantity_cell(cx, &records, &line.item, sign * line.count.milli),
+        ]);
+    }
+    Ok(html! {
+        (cx.notice(Tint::Warn, "stock-unseen-lines-hint"))
+        (cx.card("stock-unseen-lines", table))
+    })
+}
+
 /// Renders what can still be done with a posted worksheet.
 fn posted(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
     let is_correctable = sheet.moved.is_some() && cx.may(Permit::Edit);
     Ok(html! {
         (cx.notice(Tint::Good, "stock-sheet-posted"))
+        (unseen_lines(cx, sheet)?)
         .row.wrap {
             @if is_correctable { (cx.button(&cx.link_to("/stock/correct", &sheet.id), Icon::Pencil, "stock-correct")) }
             @if sheet.kind == WorksheetKind::Delivery {
