@@ -152,6 +152,16 @@ async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_alread
     browser
         .click("Take out of stock")
         .expect("never received or counted");
+
+    // The grid does not ask about single lines.
+    browser.open("/stock/return");
+    browser.click("Start");
+    add_line(&browser, "K1", "1");
+    browser.click("Enter in a grid");
+    browser.submit(&[("K1 quantity", "60")], "Save");
+    browser
+        .click("Take out of stock")
+        .expect("but the stock is only");
 }
 
 #[tokio::test]

@@ -5,7 +5,7 @@ use model::{StockCorrection, StockMovement, StockOperation, StockTask, format_mi
 use money::Unit;
 
 use super::entry::{is_edited, tracked_field};
-use super::{cost_text, entry, item_name, read_ledger, sheets};
+use super::{SiteStock, cost_text, entry, item_name, read_ledger, sheets};
 use crate::form::{self, field};
 use crate::{Cx, OfficeError, OfficeResult, PageResult, SiteRecords, t, table};
 
@@ -89,6 +89,7 @@ fn back(cx: &Cx) -> String {
 fn read(
     cx: &Cx,
     records: &SiteRecords,
+    stock: &SiteStock,
     known: &StockMovement,
     questions: &mut Vec<admin::Question>,
 ) -> Option<StockCorrection> {
@@ -116,14 +117,20 @@ fn read(
 
     // The old cost is the one in doubt, so the new one is compared only with the price.
     if let Some(item) = item.filter(|_| new != unchanged) {
-        let more_milli = (new.milli - unchanged.milli).max(0);
+        let mut change_milli = (new.milli - unchanged.milli).max(0);
+        if known.milli < 0 || matches!(known.operation, StockOperation::ReturnToSupplier { .. }) {
+            change_milli = -change_milli;
+        }
+        let mut before = stock.of(&item.id).known();
+        before.cost = None;
+
         let cost = new.cost.filter(|_| new.cost != known.cost);
         questions.extend(admin::review_stock(
             item,
             &known.operation,
-            more_milli,
+            change_milli,
             cost,
-            Default::default(),
+            before,
         ));
     }
 
@@ -135,11 +142,12 @@ fn read(
 
 pub(super) fn save(cx: &Cx) -> PageResult {
     let records = cx.records()?;
+    let stock = cx.stock()?;
     let mut questions = Vec::new();
     let all = requested(cx)?;
     let lines = Vec::from_iter(
         all.iter()
-            .filter_map(|known| read(cx, &records, known, &mut questions)),
+            .filter_map(|known| read(cx, &records, &stock, known, &mut questions)),
     );
     if cx.has_errors() || cx.has(form::DECLINED) {
         return page(cx);

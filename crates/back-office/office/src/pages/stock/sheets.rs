@@ -2,7 +2,7 @@
 //! count is blind.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::RecordId;
 use itertools::Itertools;
@@ -528,38 +528,56 @@ fn review_free_goods(
     }))
 }
 
-/// Asks before goods leave that the store has no stock figure for.
-fn review_never_stocked(
+/// Asks before more goods leave than the store has, however their lines were entered.
+fn review_outgoing(
     cx: &Cx,
     records: &SiteRecords,
     sheet: &Worksheet,
     lines: &[WorksheetLine],
-) -> OfficeResult<Option<i18n::Note>> {
+) -> OfficeResult<Vec<i18n::Note>> {
     if !matches!(
         sheet.kind,
         WorksheetKind::SupplierReturn | WorksheetKind::Transfer(Ship { .. } | Fulfill { .. })
     ) {
-        return Ok(None);
+        return Ok(Vec::new());
     }
 
-    let stock = cx.stock()?;
-    let is_unknown = |item: &&catalog::ItemId| {
-        let is_kit = records
-            .items
-            .get(*item)
-            .is_some_and(|it| it.selling.is_kit());
-        !is_kit && stock.of(item).milli.is_none()
-    };
-    let unknown = BTreeSet::from_iter(lines.iter().map(|it| &it.item).filter(is_unknown));
+    let mut totals = BTreeMap::<_, i64>::new();
+    for line in lines {
+        let total = totals.entry(&line.item).or_default();
+        *total = total.saturating_add(line.count.milli);
+    }
+    totals.retain(|id, _| !records.items.get(*id).is_some_and(|it| it.selling.is_kit()));
 
-    let first = unknown.first().map(|id| item_name(records, id));
-    Ok(first.map(|name| {
-        i18n::admin::NeverStocked {
-            count: unknown.len(),
-            name,
+    let stock = cx.stock()?;
+    let mut notes = Vec::new();
+    let mut unknown = Vec::new();
+    for (item, milli) in totals {
+        let name = item_name(records, item);
+        match stock.of(item).milli {
+            None => unknown.push(name),
+            Some(on_hand) if milli > on_hand => {
+                let [quantity, stock] = [milli, on_hand.max(0)].map(model::format_milli);
+                notes.push(
+                    i18n::admin::MoreThanOnHand {
+                        name,
+                        quantity,
+                        stock,
+                    }
+                    .note(),
+                );
+            }
+            Some(_) => {}
         }
-        .note()
-    }))
+    }
+
+    let count = unknown.len();
+    notes.extend(
+        unknown
+            .first()
+            .map(|name| i18n::admin::NeverStocked { count, name }.note()),
+    );
+    Ok(notes)
 }
 
 /// Asks before goods are added or taken that an earlier delivery or a later count may include already.
@@ -617,7 +635,7 @@ fn review_posting(
 
     let mut notes = Vec::from_iter(received.into_iter().chain(counted));
     notes.extend(review_free_goods(cx, records, sheet, &lines)?);
-    notes.extend(review_never_stocked(cx, records, sheet, &lines)?);
+    notes.extend(review_outgoing(cx, records, sheet, &lines)?);
     if let Some(order) = orders::order_of(cx, sheet)? {
         notes.extend(orders::review_delivery(records, &order, &lines));
     }
