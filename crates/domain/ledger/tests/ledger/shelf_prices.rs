@@ -134,9 +134,21 @@ fn a_sale_label_is_worth_the_same_whatever_becomes_of_its_promotion() {
         ] {
             assert_eq!(total(&store, 1, steps), expected, "{steps} after {fate:?}");
         }
+        let excluded = total(&store, 1, "scan eggs, coupon ONLY");
+        let halved = total(&store, 1, "scan eggs, coupon ONLY, off 1 50% dented");
+        let both = total(
+            &store,
+            1,
+            "scan eggs, coupon ONLY, off 1 1.00 dented, off 1 50% old",
+        );
+        assert!(excluded <= 230, "{fate:?}");
         assert!(
-            total(&store, 1, "scan eggs, coupon ONLY") <= 230,
-            "{fate:?}"
+            excluded.abs_diff(2 * both + 100) <= 2,
+            "{both} after {fate:?}"
+        );
+        assert!(
+            excluded.abs_diff(2 * halved) <= 2,
+            "{halved} after {fate:?}"
         );
         assert_eq!(
             total(&store, 2, "scan eggs"),

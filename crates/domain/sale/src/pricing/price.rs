@@ -178,7 +178,7 @@ pub fn price_cart(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Cur
 
     totals
         .promotions
-        .extend(shelf::honor_sale_prices(&mut sold));
+        .extend(shelf::honor_sale_prices(&mut sold, &cart.terms.discounts));
     let kept = kept_prices::apply(cart, sold.iter_mut().map(|(_, total)| total));
     totals.promotions.extend(kept);
     kit_taxes::assess_tax(cart, &mut sold, at);

@@ -6,7 +6,10 @@
 use std::collections::BTreeMap;
 
 use catalog::{BookVersion, Item, Reference};
-use model::{Cart, Line, LineTotal, LocalTime, PromotionTotal, SaleSite, ShelfTerms};
+use model::{
+    Cart, CartDiscount, DiscountValue, Line, LineTotal, LocalTime, PromotionTotal, SaleSite,
+    ShelfTerms,
+};
 use money::{Money, Rounding, UnitPrice};
 use promotions::CompiledBook;
 
@@ -114,6 +117,22 @@ fn excess_minor(line: &Line, total: &LineTotal) -> i64 {
         .minor()
 }
 
+/// Returns the part of an excess that is left after the line's manual percentages, which have taken their share of it.
+fn after_manual_percentages(mut minor: i64, total: &LineTotal, manual: &[CartDiscount]) -> i64 {
+    let mut price = total.net();
+    for given in total.promotions.iter().rev() {
+        let Some(number) = model::manual_discount_number(&given.promotion) else {
+            continue;
+        };
+
+        price += given.amount;
+        if matches!(manual[number as usize - 1].value, DiscountValue::Percent(_)) {
+            minor -= money::pro_rata(minor, given.amount.minor(), price.minor());
+        }
+    }
+    minor
+}
+
 /// Returns the ids of a line's promotions that several lines can earn together.
 fn shared_offers(total: &LineTotal) -> impl Iterator<Item = &String> {
     let shared = total.promotions.iter().filter(|it| it.shared);
@@ -124,7 +143,10 @@ fn shared_offers(total: &LineTotal) -> impl Iterator<Item = &String> {
 
 /// Discounts each line that still costs more than the sale price on its label, as after a repricing or when a weaker
 /// promotion has priority. Tax is not computed yet. Returns the sum of the discounts.
-pub(crate) fn honor_sale_prices(lines: &mut [(&Line, LineTotal)]) -> Option<PromotionTotal> {
+pub(crate) fn honor_sale_prices(
+    lines: &mut [(&Line, LineTotal)],
+    manual: &[CartDiscount],
+) -> Option<PromotionTotal> {
     if lines.iter().all(|(line, _)| line.detail.shelf.is_none()) {
         return None;
     }
@@ -142,7 +164,8 @@ pub(crate) fn honor_sale_prices(lines: &mut [(&Line, LineTotal)]) -> Option<Prom
         let promised = terms.sale_price?;
 
         let is_made_up_for = shared_offers(total).any(|offer| offer_excess[offer] <= 0);
-        let minor = excess_minor(line, total).min(total.net().minor());
+        let minor = after_manual_percentages(excess_minor(line, total), total, manual)
+            .min(total.net().minor());
         if minor <= 0 || is_made_up_for || line.price_override.is_some() {
             return None;
         }
