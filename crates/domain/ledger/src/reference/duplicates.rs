@@ -15,6 +15,7 @@ use catalog::{
 };
 use i18n::{Note, exception};
 use itertools::Itertools;
+use model::BusinessDay;
 
 use super::merge::Claims;
 use super::slots::RecordHistory;
@@ -449,7 +450,7 @@ impl StoreView<'_> {
 
     /// Returns the edit that merges the store's duplicates into the chain's items, except for their stock. See
     /// [`Item::replacement`].
-    pub fn merge_duplicates(&self, author: &str) -> Result<Option<Edit>> {
+    pub fn merge_duplicates(&self, author: &str, today: BusinessDay) -> Result<Option<Edit>> {
         let pairs = self.duplicates()?;
         if pairs.is_empty() {
             return Ok(None);
@@ -508,7 +509,7 @@ impl StoreView<'_> {
         let mut published = Vec::new();
         for (chains, merged) in by_target.into_values() {
             writes.extend(
-                self.inherited_label(chains, &merged)?
+                self.inherited_label(chains, &merged, today)?
                     .map(|it| Record::Label(it).into()),
             );
             if self.unadopted_item(&chains.id)?.is_none() {
@@ -523,7 +524,12 @@ impl StoreView<'_> {
     }
 
     /// Returns the lowest of the labels that are still on the shelves of merged items, unless their replacement's is lower.
-    fn inherited_label(&self, chains: &Item, merged: &[&Item]) -> Result<Option<ShelfLabel>> {
+    fn inherited_label(
+        &self,
+        chains: &Item,
+        merged: &[&Item],
+        today: BusinessDay,
+    ) -> Result<Option<ShelfLabel>> {
         let settings = self.settings();
         let known = self.shelf_label(&chains.id)?;
 
@@ -533,13 +539,34 @@ impl StoreView<'_> {
             labels.extend(self.shelf_label(&own.id)?.or(assumed));
         }
 
+        // Only one sale fits on a label, so it has the lowest price and the latest end.
+        let today = today.to_string();
+        let running = labels
+            .iter()
+            .filter(|it| it.sale_price_on(&today).is_some());
+        let sales = running.filter_map(|it| it.in_unit_of(chains)?.sale);
+        let sale = sales.reduce(|one, other| catalog::LabelSale {
+            price: std::cmp::min_by_key(one.price, other.price, |it| it.minor()),
+            last_day: one
+                .last_day
+                .zip(other.last_day)
+                .map(|(one, other)| one.max(other)),
+            promotions: [one.promotions, other.promotions].concat(),
+        });
+
         let lowest = labels.into_iter().min_by_key(|label| {
             let comparable = label.in_unit_of(chains);
             comparable.map_or(i64::MAX, |it| it.price.hundredths())
         });
-        let inherited = lowest.map(|label| ShelfLabel {
-            item: chains.id.clone(),
-            ..label
+        let inherited = lowest.map(|label| {
+            let label = match label.in_unit_of(chains) {
+                Some(comparable) if comparable.sale != sale => ShelfLabel { sale, ..comparable },
+                _ => label,
+            };
+            ShelfLabel {
+                item: chains.id.clone(),
+                ..label
+            }
         });
         Ok(inherited.filter(|label| Some(label) != known.as_ref()))
     }

@@ -147,6 +147,11 @@ impl Shop {
         self.journal.store
     }
 
+    fn merge(&self, now_ms: u64) -> Option<Edit> {
+        let today = model::LocalTime::utc(now_ms).business_day();
+        self.view().merge_duplicates("head office", today).unwrap()
+    }
+
     fn view(&self) -> StoreView<'_> {
         StoreView::new(&self.tables)
     }
@@ -269,15 +274,10 @@ impl Shop {
             self.check();
         }
 
-        if let Some(edit) = self.view().merge_duplicates("head office").unwrap() {
+        if let Some(edit) = self.merge(now_ms) {
             self.edit(edit, now_ms);
         }
-        assert!(
-            self.view()
-                .merge_duplicates("head office")
-                .unwrap()
-                .is_none()
-        );
+        assert!(self.merge(now_ms).is_none());
 
         hq.ingest(
             self.journal.batch(self.uploaded as u64 + 1, u64::MAX),
@@ -674,12 +674,8 @@ impl Run {
         let price = self.rng.choice(["1.00", "1.20", "2.00", "9.00"]).unwrap();
         self.trace
             .push(format!("store {index} sells {code} for {price}"));
-        let pending = |shop: &Shop| {
-            shop.view()
-                .merge_duplicates("")
-                .unwrap()
-                .map(|it| it.writes.len())
-        };
+        let now_ms = self.now_ms;
+        let pending = |shop: &Shop| shop.merge(now_ms).map(|it| it.writes.len());
         let before = pending(shop);
         shop.import(&format!("item_id,price\n{code},{price}"), self.now_ms);
         assert_eq!(pending(shop), before, "a price has merged two items");

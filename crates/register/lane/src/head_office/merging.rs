@@ -26,8 +26,15 @@ pub(super) async fn merge_duplicates(
 ) -> Option<(BookVersion, Vec<ItemId>)> {
     let core = &register.sources.core;
     let tentative = core.tentative.clone();
+    let now_ms = core.clock.wall_ms();
     let work = async move {
-        tentative.view(|store| Ok((store.version(), store.merge_duplicates(AUTHOR)?)))
+        tentative.view(|store| {
+            let now = StoreTime::default().local_time(now_ms, &store.settings().time_zone);
+            Ok((
+                store.version(),
+                store.merge_duplicates(AUTHOR, now.business_day())?,
+            ))
+        })
     };
     let (version, edit) = run_on_worker(&core.disk, "edit", work).await.ok()?.ok()?;
     let Some(edit) = edit else {

@@ -364,7 +364,7 @@ async fn a_new_variant_is_questioned_if_it_escapes_a_ban_of_a_merged_item() {
         for edit in lane::publication_edits(&next, after, &shop.view(), run.now_ms).unwrap() {
             shop.edit(edit, run.now_ms);
         }
-        let merge = shop.view().merge_duplicates("head office").unwrap();
+        let merge = shop.merge(run.now_ms);
         shop.edit(merge.unwrap(), run.now_ms);
 
         let mut ban = settings_request("not_sold = [{ goods.items = ['7'] }]");
@@ -536,6 +536,55 @@ async fn every_item_that_replaces_a_stores_own_keeps_the_price_on_its_label() {
             let charged = store.charged_price_at(&item, store.version());
             assert_eq!((item.id.0.as_str(), charged.ceiling.minor()), (id, 200));
         }
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_merged_items_sale_price_outlasts_a_lower_regular_label() {
+    with_chain(1, async |run| {
+        run.start_with("9,Thing 9,1.00,").await;
+        let [one, other] = BARCODES;
+        let copies = format!(
+            "item_id,description,price,codes\n5,Thing 0,4.60,{one}\n6,Thing 0,4.50,{other}"
+        );
+        run.shops[1].import(&copies, run.now_ms);
+
+        let on_sale = |id: &str, minor, last_day: Option<&str>| {
+            let item = run.shops[1].scan(id).unwrap();
+            let sale = Some(catalog::LabelSale {
+                price: money::Money::from_minor(minor, item.price.currency()),
+                last_day: last_day.map(str::to_owned),
+                promotions: Vec::new(),
+            });
+            Record::Label(catalog::ShelfLabel {
+                sale,
+                ..catalog::ShelfLabel::regular(&item)
+            })
+        };
+        let labels = vec![
+            on_sale("5", 230, None),
+            on_sale("6", 100, Some("2001-01-01")),
+        ];
+        run.shops[1].edit(Edit::new("owner", labels), run.now_ms);
+        run.sync_all().await;
+
+        run.publish(format!("{HEADER}\n80,Thing 0,5.00,{one} {other}"))
+            .await;
+        run.sync_all().await;
+
+        let label = run.shops[1]
+            .view()
+            .shelf_label(&"80".into())
+            .unwrap()
+            .unwrap();
+        assert_eq!(
+            (
+                label.price.ceiling.minor(),
+                label.sale.unwrap().price.minor()
+            ),
+            (450, 230)
+        );
     })
     .await;
 }
