@@ -250,3 +250,44 @@ async fn a_label_for_a_later_day_has_all_changes_until_then() {
     .remove(0);
     assert_contains!(label.text, "Zinc Pot", "$34.00");
 }
+
+#[tokio::test]
+#[ignore = "needs Chromium and label readers; run with --include-ignored"]
+async fn a_label_for_a_later_day_has_the_price_of_the_narrowest_publication() {
+    let Some(browser) = Browser::start().filter(|_| has_readers()) else {
+        return;
+    };
+    let store = start_office(1, true).await;
+    let lane = &store.lanes[0];
+    let publish = |name: &str, price: &str, options: &[&str]| {
+        let file = store.hq_dir().with_file_name("items.csv");
+        write_file(
+            &file,
+            format!("item_id,description,department,price,tax\nK1,{name},Kitchen,{price},none\n"),
+        );
+        success(run_hq_command(
+            &store,
+            &[&["publish", path_str(&file), "--yes"], options].concat(),
+        ));
+    };
+    publish("Zinc Kettle", "30.00", &[]);
+
+    let today = lane.view().await.now.business_day();
+    let [pilot, chain] = [2, 3].map(|days| format!("{}T06:00", today.after_days(days)));
+    publish(
+        "Zinc Kettle",
+        "36.00",
+        &["--at", &pilot, "--store", "Test store"],
+    );
+    publish("Zinc Pot", "33.00", &["--at", &chain]);
+
+    browser.open(&lane_link(lane));
+    browser.expect_at("/items/view?id=K1", "36.00");
+    let query = format!("category=kitchen&day={}", today.after_days(4));
+    let renamed = || {
+        print(&browser, &query)
+            .pop()
+            .filter(|it| it.text.contains("Zinc Pot"))
+    };
+    assert_contains!(poll_blocking(TIMEOUT, renamed).unwrap().text, "$36.00");
+}

@@ -102,40 +102,47 @@ impl RecordCache {
         records.tag = store.store_tag();
 
         records.scheduled.clear();
-        let mut scheduled_items = BTreeMap::new();
-        for id in &scheduled {
-            let Some(set) = store.scheduled_change_set(id)? else {
-                continue;
-            };
+        let sets = scheduled
+            .iter()
+            .filter_map(|id| store.scheduled_change_set(id).transpose());
+        let sets: Vec<_> = sets.collect::<Result<_, _>>()?;
+
+        // Each item's changes so far, and the item after them if they affect it.
+        let mut series = BTreeMap::<&ItemId, (Vec<_>, Option<Record>)>::new();
+        for set in &sets {
             let mut upcoming = Vec::new();
-            for change in set.changes {
-                let write = change.scheduled_write(id.ms);
-                let Some(mut record) = preview(store, &records, change)? else {
+            for change in &set.changes {
+                let Record::Item(item) = &change.record else {
+                    upcoming.extend(preview(store, &records, change)?);
                     continue;
                 };
 
-                // An item's change builds on those that start before it.
-                if let Record::Item(_) = record {
-                    if let Some(earlier) = scheduled_items.get(&record.key())
-                        && let Some(both) = write.and_then(|it| it.apply(Some(earlier)))
-                    {
-                        record = both;
-                    }
-                    scheduled_items.insert(record.key(), record.clone());
+                let (changes, latest) = series.entry(&item.id).or_default();
+                changes.push(change);
+                let next = if latest.is_none() {
+                    preview(store, &records, change)?
+                } else {
+                    // The store can cancel its own change, so that is listed even if it has no effect.
+                    let is_listed =
+                        |next: &Record| change.published.is_none() || latest.as_ref() != Some(next);
+                    store.preview_series(changes)?.filter(is_listed)
+                };
+
+                if let Some(next) = next {
+                    upcoming.push(latest.insert(next).clone());
                 }
-                upcoming.push(record);
             }
             if upcoming.is_empty() {
                 continue;
             }
             records.scheduled.push(UpcomingChange {
                 id: if set.source == ledger::ChangeSource::Store {
-                    lane::format_change_id(*id)
+                    lane::format_change_id(set.id)
                 } else {
                     String::new()
                 },
                 author: author_name(&records, &set.author),
-                starts_ms: id.ms,
+                starts_ms: set.id.ms,
                 records: upcoming,
             });
         }
@@ -152,13 +159,13 @@ impl RecordCache {
 fn preview(
     store: &StoreView<'_>,
     records: &SiteRecords,
-    change: ledger::RecordChange,
+    change: &ledger::RecordChange,
 ) -> Result<Option<Record>, TableError> {
     if change.published.is_some() {
-        return store.preview_published(&change);
+        return store.preview_published(change);
     }
     let Record::Item(new) = &change.record else {
-        return Ok(store.preview_changes(&[change])?.pop());
+        return Ok(store.preview_changes(std::slice::from_ref(change))?.pop());
     };
     let mut item = Record::Item(records.items.get(&new.id).map_or(new, Arc::as_ref).clone());
     for (field, differs) in item.compare_fields(&change.record) {

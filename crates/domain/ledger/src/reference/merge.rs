@@ -214,6 +214,22 @@ impl StoreView<'_> {
         Ok(records)
     }
 
+    /// Returns a record as it would be after several changes, all of which are to that record.
+    pub fn preview_series(&self, changes: &[&RecordChange]) -> Result<Option<Record>> {
+        let Some(first) = changes.first().map(|it| &it.record) else {
+            return Ok(None);
+        };
+
+        let settings = self.settings();
+        let mut record = self.merged_record(first)?.unwrap_or_else(|| first.clone());
+        let mut history = self.record_history(first)?;
+        for change in changes {
+            debug_assert_eq!(change.record.key(), first.key());
+            history.add(&mut record, Revision::default(), change, &settings);
+        }
+        Ok(Some(record))
+    }
+
     /// Returns the record after a scheduled part of a publication, or `None` if that was withdrawn or is overridden.
     pub fn preview_published(&self, change: &RecordChange) -> Result<Option<Record>> {
         let old = self.merged_record(&change.record)?;
