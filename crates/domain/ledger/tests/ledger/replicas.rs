@@ -88,7 +88,7 @@ fn detects_a_replica_that_missed_a_command() {
 /// if that is intended.
 #[test]
 fn the_state_hash_of_a_fixed_log_is_stable() {
-    expect!["04783469bf9abd75dba76429e54d33ef48cad895198c42b0b56d6ceb5529a6ec"]
+    expect!["602373d90b86379c84e4b58f17f97bc3ce8922549e11c258c64d6518917597a1"]
         .assert_eq(&final_hash());
 }
 

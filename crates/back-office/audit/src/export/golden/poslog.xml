@@ -859,7 +859,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>112</SequenceNumber>
+  <SequenceNumber>115</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -875,7 +875,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>113</SequenceNumber>
+  <SequenceNumber>116</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -891,7 +891,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>116</SequenceNumber>
+  <SequenceNumber>119</SequenceNumber>
   <CurrencyCode>USD</CurrencyCode>
   <RetailTransaction TransactionStatus="Canceled">
    <LineItem>
@@ -928,7 +928,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>117</SequenceNumber>
+  <SequenceNumber>120</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
