@@ -28,7 +28,7 @@ const OPERATIONS: [(&str, &str); 6] = [
         "/ /help /more /scope /sign-out /attention /lanes /reports /promotions /scan /stores /stores/view
          /items /items/export /items/image /items/photo /items/suggest /items/view
          /publishing /publishing/view /stock /stock/count /stock/receive /stock/movements /stock/transfers
-         /stock/return /stock/suppliers /stock/orders /stock/order /stock/labels /v1/stores/{store}/purchase-orders
+         /stock/return /stock/suppliers /stock/orders /stock/order /stock/labels
          /v1/alerts /v1/days /v1/keys /v1/outages/{store} /v1/quarantine /v1/sessions/current
          /v1/stock-transfers /v1/stock/{item} /v1/store-health /v1/stores /v1/totals
          /v1/publication-progress /v1/publications /v1/publications/{number}/stores",
@@ -46,7 +46,7 @@ const OPERATIONS: [(&str, &str); 6] = [
          POST:/scan POST:/stock/transfers /stock/discard /stock/post /stock/remove /stock/sheet /stock/undo
          POST:/stock/return /stock/correct /stock/supplier /stock/orders/new /stock/order/pdf /stock/order/csv
          /stock/order/stage /stock/order/email /stock/order/receive /stock/order/fill /stock/invoice /stock/grid
-         /stock/labels/print /stock/labels/scan /stock/labels/settings POST:/v1/stores/{store}/purchase-orders
+         /stock/labels/print /stock/labels/scan /stock/labels/settings /v1/stores/{store}/purchase-orders
          /v1/books /v1/liabilities /v1/settlement /v1/stock-days/{store}/{day} /v1/allocations
          /v1/items /v1/prices /v1/promotions POST:/v1/publications /v1/publications/{number}/withdrawal",
     ),
