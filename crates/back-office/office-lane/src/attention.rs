@@ -11,6 +11,7 @@ use crate::LaneOffice;
 fn describe(cx: &Cx, record: &ExceptionRecord, blocks_publication: bool) -> AttentionItem {
     let (icon, link) = match record.kind {
         ExceptionKind::DeliveredTwice => (Icon::Truck, Some("/stock/receive")),
+        ExceptionKind::StockConflict => (Icon::Truck, Some("/stock/movements")),
         ExceptionKind::StockRecount => (Icon::ClipboardList, Some("/stock?show=recount")),
         ExceptionKind::StockBelowZero => (Icon::Package, Some("/stock?show=negative")),
         ExceptionKind::UpdateFailed => (Icon::Download, Some("/lanes")),

@@ -342,6 +342,8 @@ pub enum ExceptionKind {
     TransferDiffers,
     /// Two lanes that could not reach each other may have received the same delivery.
     DeliveredTwice,
+    /// Two lanes that could not reach each other changed the same delivery, return or movement.
+    StockConflict,
     /// Head office published a record that the store had also changed. See [`catalog::ConflictRule`].
     RecordConflict,
     /// Receipts arrived for a business day that was already closed, so its Z report does not include them.

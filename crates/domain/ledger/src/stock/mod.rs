@@ -231,7 +231,12 @@ impl Rules<'_> {
         match event {
             StockEvent::StockMoved { .. } | StockEvent::StockCorrected { .. } => {
                 let replaced_milli = match event {
-                    StockEvent::StockCorrected { replaced_milli, .. } => {
+                    StockEvent::StockCorrected {
+                        movement,
+                        replaced_milli,
+                        ..
+                    } => {
+                        self.report_concurrent_correction(entry, movement)?;
                         self.bump_orders_revision()?;
                         *replaced_milli
                     }

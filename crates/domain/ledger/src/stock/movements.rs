@@ -1,12 +1,14 @@
 //! Keeps the version of each delivery, adjustment and return to a supplier that counts.
 
+use catalog::Reference;
+use i18n::exception;
 use model::{MovementRank, StockMovement};
 
 use super::position::{Cause, Movement, Place};
 use super::value::{Books, CostChange};
 use crate::log::apply::Rules;
 use crate::state::store::decode;
-use crate::{Result, Rows, StoreView, Table};
+use crate::{Entry, ExceptionKind, Result, Rows, StoreView, Table};
 
 type RankedMovement = (MovementRank, StockMovement);
 
@@ -30,6 +32,27 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
+    /// Raises an exception if another lane has corrected the same version of a movement differently.
+    pub(super) fn report_concurrent_correction(
+        &mut self,
+        entry: &Entry,
+        new: &StockMovement,
+    ) -> Result<()> {
+        let key = format!("corrected/{}/{}", new.document, new.revision);
+        let values = (new.milli, new.cost, new.day);
+        let Some(known) = self.row(Table::Worksheet, &key)? else {
+            return self.put_row(Table::Worksheet, key, &values);
+        };
+        if values == known {
+            return Ok(());
+        }
+
+        let item = self.view().item(&new.item);
+        let name = item.map_or_else(|| new.item.to_string(), |it| it.description);
+        let message = exception::CorrectedTwice { name, day: new.day }.note();
+        self.raise_conflict(ExceptionKind::StockConflict, key, entry.id(), message)
+    }
+
     /// Applies a version of a movement, and takes back whichever version no longer counts. `journaled_milli` is the
     /// sum of its event's [`model::Event::stock_moves`].
     pub(super) fn record_movement(

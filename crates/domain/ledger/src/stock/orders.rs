@@ -395,7 +395,7 @@ impl Rules<'_> {
         let day = sheet.moved.unwrap_or(sheet.at).business_day();
         let message = exception::WorksheetTwice { day }.note();
         self.raise_conflict(
-            ExceptionKind::DeliveredTwice,
+            ExceptionKind::StockConflict,
             sheet.document(),
             entry.id(),
             message,

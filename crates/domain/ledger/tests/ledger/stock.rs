@@ -389,6 +389,47 @@ fn news(transfer: StockTransfer) -> Fact {
     })
 }
 
+#[test]
+fn corrections_raise_an_exception_only_if_they_differ_and_neither_knew_the_other() {
+    let first = (1, 12_000, "2.00");
+    for (second, count) in [
+        ((1, 18_000, "2.00"), 1),
+        ((1, 12_000, "2.20"), 1),
+        (first, 0),
+        ((2, 18_000, "2.20"), 0),
+    ] {
+        for versions in [[first, second], [second, first]] {
+            let (mut store, mut a, mut b) = two_lanes();
+
+            for (lane, (revision, milli, each)) in [&mut a, &mut b].into_iter().zip(versions) {
+                let movement = model::StockMovement {
+                    document: "one/0/0".to_owned(),
+                    stamp: (fixed_time().unix_ms, 0, 1, 1).into(),
+                    day: business_day(),
+                    item: "milk".into(),
+                    lot: None,
+                    operation: StockOperation::Receive { reference: None },
+                    milli,
+                    cost: Some(cost(each)),
+                    revision,
+                };
+                let event = StockEvent::StockCorrected {
+                    movement: Box::new(movement),
+                    replaced_milli: 0,
+                    by: "102".into(),
+                    at: fixed_time(),
+                };
+                store.ingest(&[lane.write(register_fact(Event::Stock(event)))]);
+            }
+            assert_eq!(
+                open_kinds(&store),
+                vec![ExceptionKind::StockConflict; count],
+                "{versions:?}"
+            );
+        }
+    }
+}
+
 fn worksheet_fact(row: WorksheetRow) -> Fact {
     Fact::Worksheet(Box::new(row))
 }
@@ -475,7 +516,7 @@ fn lines_that_a_posting_has_not_seen_raise_one_exception_in_any_order() {
 
 #[test]
 fn a_worksheet_that_two_lanes_post_raises_an_exception_unless_it_was_reopened() {
-    for (second_round, expected) in [(0, &[ExceptionKind::DeliveredTwice][..]), (1, &[])] {
+    for (second_round, expected) in [(0, &[ExceptionKind::StockConflict][..]), (1, &[])] {
         let (mut store, mut a, mut b) = two_lanes();
 
         for (lane, round) in [(&mut a, 0), (&mut b, second_round)] {

@@ -99,6 +99,10 @@ pub struct StockMovement {
     pub milli: i64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost: Option<UnitCost>,
+    /// The number of corrections that led to this version. Two versions have the same one only if their lanes did not
+    /// know of each other's.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub revision: u32,
 }
 
 /// Orders the versions of a movement by the entries that wrote them. The greatest one counts.
@@ -159,6 +163,7 @@ impl StockEvent {
                     operation: operation.clone(),
                     milli: *milli,
                     cost: *cost,
+                    revision: 0,
                 };
                 Some((MovementRank::Original(Reverse(stamp)), movement))
             }

@@ -125,6 +125,7 @@ impl<'a> OfficeClerk<'a> {
         let mut movement = StockMovement {
             milli: new.milli * sign,
             cost,
+            revision: known.revision.saturating_add(1),
             ..known.clone()
         };
         if new.day != known.day {
