@@ -153,6 +153,15 @@ async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_alread
         .click("Take out of stock")
         .expect("never received or counted");
 
+    sign_in_and_sell(&store.lanes[0]).await;
+    store.lanes[0].sell("T1").await;
+    store.wait_replicated().await;
+    start_delivery(&browser, "Sold already");
+    add_line(&browser, "T1", "2");
+    browser
+        .click("Add to stock")
+        .expect("have been sold, but never received");
+
     // The grid does not ask about single lines.
     browser.open("/stock/return");
     browser.click("Start");

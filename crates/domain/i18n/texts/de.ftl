@@ -1273,6 +1273,7 @@ admin-counted-since-entry = Artikel, die gezählt wurden, nachdem sie hier erfas
 admin-counted-since-moved = Artikel, die an diesem Tag oder später gezählt wurden: { $count }, etwa { $name }. Eine Zählung enthält alle Ware mit früherem Datum, ihr Ergebnis ändert sich also nicht. Wurde die Ware erst nach der Zählung bewegt, wählen Sie einen Tag nach der Zählung.
 admin-last-cost-is-zero = Artikel, die kostenlos eingebucht würden, weil ihre letzte Lieferung kostenlos war: { $count }, etwa { $name }. Wenn Sie dafür bezahlen, geben Sie den Einkaufspreis ein.
 admin-never-stocked = Artikel, die nie eingebucht oder gezählt wurden: { $count }, etwa { $name }. Ihr Bestand bleibt negativ, bis Sie sie zählen.
+admin-sold-untracked = Artikel, die verkauft, aber nie angeliefert oder gezählt wurden: { $count }, zum Beispiel { $name }. Ihr Bestand beginnt mit dieser Ware, und frühere Verkäufe werden nicht abgezogen. Zählen Sie sie anschließend.
 admin-order-lines = Eine Bestellung braucht 1 bis { $max } Artikel.
 admin-beyond-order = Artikel, die nicht bestellt wurden oder die offene Menge übersteigen: { $count }, etwa { $name }. Alle werden eingebucht.
 admin-above-ordered-cost = Artikel, die mehr kosten als in der Bestellung: { $count }, etwa { $name }.

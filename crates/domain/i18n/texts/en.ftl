@@ -1304,6 +1304,7 @@ admin-counted-since-entry = Items that were counted after they were entered here
 admin-counted-since-moved = Items that were counted on or after that day: { $count }, such as { $name }. A count includes all goods that are dated before it, so these do not change its result. If they moved after the count, choose a later day than the count’s.
 admin-last-cost-is-zero = Items that would be received for free, because their last delivery was: { $count }, such as { $name }. If you pay for them, enter their cost.
 admin-never-stocked = Items that were never received or counted: { $count }, such as { $name }. Their stock will be below zero until you count them.
+admin-sold-untracked = Items that have been sold, but never received or counted: { $count }, such as { $name }. Their stock starts with these goods, and sales from before they arrived are not deducted. Count them afterward.
 admin-order-lines = An order needs from 1 to { $max } items.
 admin-beyond-order = Items that were not ordered, or of which there are more than are due: { $count }, such as { $name }. All of them are added to stock.
 admin-above-ordered-cost = Items that cost more than on the order: { $count }, such as { $name }.

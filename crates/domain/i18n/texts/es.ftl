@@ -1273,6 +1273,7 @@ admin-counted-since-entry = Artículos que se contaron después de anotarlos aqu
 admin-counted-since-moved = Artículos que se contaron ese día o después: { $count }, como { $name }. Un recuento incluye toda la mercancía con fecha anterior, así que su resultado no cambia. Si se movió después del recuento, elija un día posterior a este.
 admin-last-cost-is-zero = Artículos que se recibirían sin coste porque su última entrega fue gratuita: { $count }, como { $name }. Si los paga, introduzca su coste.
 admin-never-stocked = Artículos que nunca se recibieron ni se contaron: { $count }, como { $name }. Sus existencias serán negativas hasta que los cuente.
+admin-sold-untracked = Artículos vendidos que nunca se recibieron ni se contaron: { $count }, como { $name }. Su inventario empieza con esta mercancía y no se descuentan las ventas anteriores a su llegada. Cuéntelos después.
 admin-order-lines = Un pedido debe tener de 1 a { $max } artículos.
 admin-beyond-order = Artículos que no se pidieron o que superan la cantidad pendiente: { $count }, como { $name }. Todos se añaden a las existencias.
 admin-above-ordered-cost = Artículos que cuestan más que en el pedido: { $count }, como { $name }.

@@ -1273,6 +1273,7 @@ admin-counted-since-entry = Articles comptés après leur saisie ici : { $count 
 admin-counted-since-moved = Articles comptés ce jour-là ou après : { $count }, comme { $name }. Un comptage inclut toute marchandise datée d’avant, son résultat ne change donc pas. Si elle a été déplacée après le comptage, choisissez un jour postérieur à celui-ci.
 admin-last-cost-is-zero = Articles qui seraient reçus gratuitement, comme à leur dernière livraison : { $count }, par exemple { $name }. Si vous les payez, saisissez leur coût.
 admin-never-stocked = Articles jamais reçus ni comptés : { $count }, par exemple { $name }. Leur stock restera négatif jusqu’à leur comptage.
+admin-sold-untracked = Articles vendus, mais jamais reçus ni comptés : { $count }, par exemple { $name }. Leur stock commence avec cette marchandise, et les ventes antérieures à son arrivée ne sont pas déduites. Comptez-les ensuite.
 admin-order-lines = Une commande doit contenir de 1 à { $max } articles.
 admin-beyond-order = Articles non commandés, ou dont la quantité dépasse le reste à recevoir : { $count }, comme { $name }. Tous sont ajoutés au stock.
 admin-above-ordered-cost = Articles qui coûtent plus cher que sur la commande : { $count }, comme { $name }.

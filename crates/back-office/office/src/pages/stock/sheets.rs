@@ -528,6 +528,32 @@ fn review_free_goods(
     }))
 }
 
+/// Asks before the first delivery of goods that are already selling, because their stock starts with it.
+fn review_sold_untracked(
+    cx: &Cx,
+    records: &SiteRecords,
+    sheet: &Worksheet,
+    lines: &[WorksheetLine],
+) -> OfficeResult<Option<i18n::Note>> {
+    if !matches!(
+        sheet.kind,
+        WorksheetKind::Delivery | WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. })
+    ) {
+        return Ok(None);
+    }
+
+    let stock = cx.stock()?;
+    let mut items = BTreeSet::from_iter(lines.iter().map(|it| &it.item));
+    items.retain(|id| {
+        let known = stock.of(id);
+        known.milli.is_none() && known.daily_milli > 0
+    });
+
+    let count = items.len();
+    let first = items.first().map(|id| item_name(records, id));
+    Ok(first.map(|name| i18n::admin::SoldUntracked { count, name }.note()))
+}
+
 /// Asks before more goods leave than the store has, however their lines were entered.
 fn review_outgoing(
     cx: &Cx,
@@ -635,6 +661,7 @@ fn review_posting(
 
     let mut notes = Vec::from_iter(received.into_iter().chain(counted));
     notes.extend(review_free_goods(cx, records, sheet, &lines)?);
+    notes.extend(review_sold_untracked(cx, records, sheet, &lines)?);
     notes.extend(review_outgoing(cx, records, sheet, &lines)?);
     if let Some(order) = orders::order_of(cx, sheet)? {
         notes.extend(orders::review_delivery(records, &order, &lines));
