@@ -153,7 +153,7 @@ async fn a_published_increase_waits_for_a_scan_that_needs_no_quorum() {
         write_file(
             &file,
             format!(
-                "item_id,gtin,description,department,price,tax\nK1,4006381333931,Zinc Kettle,Kitchen,{price},none\n"
+                "item_id,gtin,description,department,price,tax\nK1,4006381333931,Zinc Kettle,Kitchen,{price},none\nG1,,Rake,Garden,9.00,none\n"
             ),
         );
         success(run_hq_command(
@@ -175,13 +175,16 @@ async fn a_published_increase_waits_for_a_scan_that_needs_no_quorum() {
 
     // Head office's own list must not end the store's guarantee.
     browser.open(&hq_link(&store));
-    let other = [("_form", "1"), ("category garden", "on")];
-    assert_eq!(browser.post("/stock/labels/settings", &other).0, 200);
+    browser.open("/stock/labels/settings");
+    browser.click("Garden");
+    browser.click("Save");
     browser.open(&shop);
-    browser.expect_at("/stock/labels/settings", "garden");
 
     publish(&store, "34.00");
     browser.expect_at("/stock/labels", "Zinc Kettle 30.00 34.00");
+    browser.open("/stock/labels/settings");
+    browser.wait_until("document.querySelectorAll('main :checked').length == 2");
+
     sign_in_and_sell(&store.lanes[0]).await;
     assert_eq!(store.lanes[0].sell("K1").await.totals.total.minor(), 3000);
     browser.expect_at("/stock/labels", "Waiting cost $4.00");

@@ -91,6 +91,8 @@ async fn head_offices_order_that_two_disconnected_registers_receive_raises_an_ex
         browser.expect_at("/stock/orders", "Cloverlea");
     }
 
+    // Head office would pass each register's entries on to the other.
+    store.hq_process().kill();
     for (awake, asleep) in [(0, 1), (1, 0)] {
         store.lanes[asleep].kill();
         store.lanes[awake].restart().await;
@@ -167,7 +169,7 @@ async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_alread
     browser.click("Start");
     add_line(&browser, "K1", "1");
     browser.click("Enter in a grid");
-    browser.submit(&[("K1 quantity", "60")], "Save");
+    browser.submit(&[("Quantity", "60")], "Save");
     browser
         .click("Take out of stock")
         .expect("but the stock is only");

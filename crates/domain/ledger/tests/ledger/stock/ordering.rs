@@ -73,7 +73,13 @@ impl Ledger {
             },
             fact,
         );
-        self.0.ingest(&[entry]);
+
+        // `TestStore::ingest` hashes the whole state after each entry, which would take hours for a year.
+        self.0.index += 1;
+        let ingest = ledger::Proposal::Ingest {
+            entries: vec![entry],
+        };
+        ledger::apply(&mut self.0.tables, self.0.index, &ingest).unwrap();
     }
 }
 
