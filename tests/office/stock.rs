@@ -132,6 +132,38 @@ async fn a_count_survives_its_lane_and_is_posted_during_a_sale_without_a_quorum(
     review_findings(&browser);
 }
 
+#[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+async fn lines_that_arrive_after_a_count_is_finished_raise_an_exception() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let mut store = start_office(2, false).await;
+    store.lanes[0].import("items", ITEMS).await;
+    browser.open(&lane_link(&store.lanes[0]));
+    browser.open("/stock/count");
+    browser.fill("What to count", "Kitchen");
+    browser.click("Start");
+    add_line(&browser, "K1", "15");
+    let sheet = browser.read("'/stock/sheet?id=' + new URLSearchParams(location.search).get('id')");
+    store.wait_replicated().await;
+    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+
+    store.lanes[1].kill();
+    add_line(&browser, "M1", "3");
+    store.lanes[0].kill();
+
+    store.lanes[1].restart().await;
+    browser.open(&lane_link(&store.lanes[1]));
+    browser.open(&sheet);
+    browser.click("Review count");
+    browser.click("Update stock").expect("Stock was updated.");
+
+    store.lanes[0].restart().await;
+    browser.expect_at("/attention", "Two registers changed the same stock entry");
+    browser.expect_at(&sheet, "Entered at another register");
+}
+
 /// Checks that each download equals the output of `lanemesh export` with these arguments.
 fn compare_exports(browser: &Browser, source: &[&str], month: &str) {
     for format in ["journal", "quickbooks", "xero", "liabilities"] {

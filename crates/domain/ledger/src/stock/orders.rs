@@ -87,7 +87,7 @@ impl WorksheetPosting {
 }
 
 impl StoreView<'_> {
-    /// Returns the lines of a posted delivery or return that were entered or removed without the posting lane's knowledge.
+    /// Returns the lines of a posted worksheet that were entered or removed without the posting lane's knowledge.
     pub fn unseen_lines(&self, sheet: &Worksheet) -> Result<Vec<WorksheetLine>> {
         let Some(posting) = sheet.current_posting() else {
             return Ok(Vec::new());
@@ -359,7 +359,9 @@ impl Rules<'_> {
         let postings = new
             .current_posting()
             .zip(known.as_ref().and_then(Worksheet::current_posting));
-        let is_repeated = postings.is_some_and(|(one, other)| one.lane != other.lane);
+        // Posting a count again changes nothing, and a repeated transfer has its own exception.
+        let is_repeated =
+            new.moved.is_some() && postings.is_some_and(|(one, other)| one.lane != other.lane);
 
         if is_repeated || !self.view().unseen_lines(new)?.is_empty() {
             self.report_concurrent_work(entry, new)?;

@@ -50,7 +50,7 @@ pub struct Worksheet {
     /// The moment as of which a delivery or a return to a supplier was last posted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moved: Option<LocalTime>,
-    /// Where a delivery was last posted.
+    /// Where the worksheet was last posted, unless it is an order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub posting: Option<WorksheetPosting>,
     /// The supplier of an order, or of a delivery for one.

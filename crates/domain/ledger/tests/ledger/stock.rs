@@ -523,6 +523,7 @@ fn a_worksheet_that_two_lanes_post_raises_an_exception_unless_it_was_reopened() 
             let sheet = ledger::Worksheet {
                 state: ledger::WorksheetState::Posted,
                 round,
+                moved: Some(fixed_time()),
                 posting: Some(ledger::WorksheetPosting {
                     lane: lane.lane,
                     seen: Vec::new(),

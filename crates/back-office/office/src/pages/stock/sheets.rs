@@ -74,7 +74,8 @@ pub(super) fn load(
     if !may_open(cx, records, &sheet) {
         return Err(OfficeError::Forbidden);
     }
-    lines.retain(|line| !line.is_removed);
+    let unseen = read_ledger(cx, |store| store.unseen_lines(&sheet))?;
+    lines.retain(|line| !line.is_removed && !unseen.contains(line));
     lines.sort_by_key(|line| Reverse(line.at.unix_ms));
 
     if let (WorksheetState::Posted, Some(at)) = (sheet.state, sheet.moved) {

@@ -324,6 +324,11 @@ impl StockDesk<'_> {
             return Ok(StockTaskReply::Gone);
         };
 
+        sheet.posting = Some(self.store.with_context(|_, context| WorksheetPosting {
+            lane: context.lane,
+            seen: context.live.journal_ends(),
+        })?);
+
         let mut lines = self
             .store
             .view_tentative(|store| store.worksheet_lines(id))?;
@@ -372,10 +377,6 @@ impl StockDesk<'_> {
     ) -> Answer<Vec<Event>> {
         self.store
             .view_tentative(|store| store.fill_in_costs(sheet, &mut lines))?;
-        sheet.posting = Some(self.store.with_context(|_, context| WorksheetPosting {
-            lane: context.lane,
-            seen: context.live.journal_ends(),
-        })?);
 
         let mut events = Vec::new();
         if let Some(operation) = sheet.kind.supplier_operation(Some(sheet.name.clone())) {
