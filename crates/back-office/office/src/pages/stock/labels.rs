@@ -416,7 +416,12 @@ fn hang(cx: &Cx) -> PageResult {
     let printed =
         read_ledger(cx, |store| store.printed_label(code))?.ok_or(OfficeError::NotFound)?;
     let (item, _) = items::look_up(cx, &records, text).ok_or(OfficeError::NotFound)?;
-    let price = cx.locale.format_price(printed.label.shown_price());
+    let sale = printed
+        .label
+        .sale_price_on(&cx.site.now.business_day().to_string());
+    let price = cx
+        .locale
+        .format_price(sale.map_or(printed.label.price, Into::into));
 
     let due = Prices::new(cx, &records)?.due(&item).map(|(_, due)| due);
     if due.is_some_and(|due| due != printed.label) {
