@@ -1259,7 +1259,7 @@ orders-choose-store = Bestellungen gehören zu einer Filiale. Wählen Sie zuerst
 orders-suggested = Vorschlag
 orders-lead = Hinzu kommen die Tage bis zur Lieferung: { $days }
 orders-demand = { $sold } verkauft an { $stocked } Tagen mit Bestand = { $daily } pro Tag, × { $days } Tage = { $expected }.
-orders-no-demand = Keine Verkäufe in den letzten sechs Wochen.
+orders-no-demand = Keine Verkäufe in den sechs Wochen bis gestern.
 orders-unknown-demand = Nur die Filiale kennt die Verkäufe dieses Artikels.
 orders-minimum = Zuzüglich Mindestbestand von { $quantity }.
 orders-supply = Abzüglich { $stock } im Bestand und { $incoming } im Zulauf.

@@ -1260,7 +1260,7 @@ orders-choose-store = Orders belong to one store. Choose a store first.
 orders-suggested = Suggested
 orders-lead = Days until delivery, which are added: { $days }
 orders-demand = { $sold } sold in { $stocked } days in stock = { $daily } a day, × { $days } days = { $expected }.
-orders-no-demand = No sales in the last six weeks.
+orders-no-demand = No sales in the six weeks before today.
 orders-unknown-demand = Only the store knows the sales of this item.
 orders-minimum = Plus a minimum stock of { $quantity }.
 orders-supply = Less { $stock } in stock and { $incoming } on the way.

@@ -1259,7 +1259,7 @@ orders-choose-store = Cada pedido pertenece a una tienda. Elija primero una tien
 orders-suggested = Sugerencia
 orders-lead = Se suman los días hasta la entrega: { $days }
 orders-demand = { $sold } vendidos en { $stocked } días con existencias = { $daily } al día, × { $days } días = { $expected }.
-orders-no-demand = Sin ventas en las últimas seis semanas.
+orders-no-demand = Sin ventas en las seis semanas anteriores a hoy.
 orders-unknown-demand = Solo la tienda conoce las ventas de este artículo.
 orders-minimum = Más un stock mínimo de { $quantity }.
 orders-supply = Menos { $stock } en existencias y { $incoming } en camino.

@@ -1259,7 +1259,7 @@ orders-choose-store = Chaque commande appartient à un magasin. Choisissez d’a
 orders-suggested = Suggestion
 orders-lead = S’y ajoutent les jours avant la livraison : { $days }
 orders-demand = { $sold } vendus en { $stocked } jours en stock = { $daily } par jour, × { $days } jours = { $expected }.
-orders-no-demand = Aucune vente depuis six semaines.
+orders-no-demand = Aucune vente dans les six semaines précédant ce jour.
 orders-unknown-demand = Seul le magasin connaît les ventes de cet article.
 orders-minimum = Plus un stock minimum de { $quantity }.
 orders-supply = Moins { $stock } en stock et { $incoming } à recevoir.
