@@ -1410,6 +1410,7 @@ stock-supply = Reichweite in Tagen
 stock-time = Zeit
 stock-to = Bis
 stock-transfer-final = Prüfen Sie zuerst die Mengen. Die andere Filiale wird benachrichtigt, daher ist dieser Schritt endgültig.
+stock-return-not-restocked = Ware, die ein Kunde als mangelhaft zurückgegeben hat, ist nicht mehr im Bestand. Zählen Sie den Artikel zuerst mit dieser Ware, sonst wird sie zweimal abgezogen.
 stock-worksheet-filled = Prüfen Sie die Mengen. Der Bestand ändert sich, wenn Sie diese Liste abschließen.
 stock-transfer-saved = Die Umlagerung wurde gebucht.
 stock-transfers = Umlagerungen

@@ -1411,6 +1411,7 @@ stock-supply = Days of supply
 stock-time = Time
 stock-to = To
 stock-transfer-final = Check the quantities first. The other store is notified, so this step cannot be undone.
+stock-return-not-restocked = Goods that a customer returned as faulty have already left stock. Count the item with those goods first, or they are taken out twice.
 stock-worksheet-filled = Check the quantities. The stock changes when you finish this worksheet.
 stock-transfer-saved = The transfer was recorded.
 stock-transfers = Transfers

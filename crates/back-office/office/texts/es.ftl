@@ -1410,6 +1410,7 @@ stock-supply = Días de cobertura
 stock-time = Fecha
 stock-to = Hasta
 stock-transfer-final = Compruebe antes las cantidades. Se avisa a la otra tienda, así que este paso es definitivo.
+stock-return-not-restocked = La mercancía que un cliente devolvió por defectuosa ya salió del inventario. Cuente primero el artículo con esa mercancía, o se descontará dos veces.
 stock-worksheet-filled = Compruebe las cantidades. Las existencias cambian al terminar esta hoja.
 stock-transfer-saved = Se registró el traspaso.
 stock-transfers = Traspasos

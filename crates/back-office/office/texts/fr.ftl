@@ -1410,6 +1410,7 @@ stock-supply = Jours de stock
 stock-time = Date
 stock-to = Au
 stock-transfer-final = Vérifiez d’abord les quantités. L’autre magasin est prévenu, cette étape est donc définitive.
+stock-return-not-restocked = La marchandise qu’un client a rendue comme défectueuse est déjà sortie du stock. Comptez d’abord l’article avec cette marchandise, sinon elle sera déduite deux fois.
 stock-worksheet-filled = Vérifiez les quantités. Le stock change quand vous terminez cette feuille.
 stock-transfer-saved = Le transfert a été enregistré.
 stock-transfers = Transferts

@@ -334,6 +334,7 @@ fn actions(cx: &Cx, sheet: &Worksheet, lines: &[WorksheetLine]) -> Markup {
         }
         @if sheet.kind.is_count() && !cx.may(Permit::Manage) { (cx.hint("stock-manager-reviews")) }
         @if matches!(sheet.kind, WorksheetKind::Transfer(_)) { (cx.hint("stock-transfer-final")) }
+        @if sheet.kind == WorksheetKind::SupplierReturn { (cx.hint("stock-return-not-restocked")) }
     }
 }
 
