@@ -9,7 +9,7 @@ use itertools::Itertools;
 use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::{Markup, html};
 use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
-use model::{ShelfCount, StockOperation, StockTask, StockTaskLine, WorksheetKind};
+use model::{ShelfCount, StockOperation, StockTask, WorksheetKind};
 
 use super::{
     amount, amount_cell, confirm, cost_text, employee_name, entry, item_name, may, name_cell,
@@ -406,25 +406,18 @@ pub(super) fn add(cx: &Cx) -> PageResult {
         return page(cx);
     };
 
-    // A count is blind, and is reviewed as a whole. A shipment is a delivery in reverse, and no loss.
+    // A count is blind, and is reviewed as a whole. So is the stock that outgoing goods need.
     let (sheet, earlier) = load(cx, &*cx.records()?)?;
     match sheet.kind {
-        WorksheetKind::Delivery | WorksheetKind::Order => entry::review(
-            cx,
-            &item,
-            &StockOperation::Receive { reference: None },
-            &line,
-        )?,
-        WorksheetKind::SupplierReturn | WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => {
-            let taken = StockTaskLine {
-                milli: -line.milli,
-                ..line.clone()
-            };
+        WorksheetKind::Delivery
+        | WorksheetKind::Order
+        | WorksheetKind::SupplierReturn
+        | WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => {
             entry::review(
                 cx,
                 &item,
                 &StockOperation::Receive { reference: None },
-                &taken,
+                &line,
             )?;
         }
         WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. }) => {
