@@ -148,8 +148,7 @@ async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_alread
 
     let uncounted = "item_id,description,department,price,tax\nT1,Zinc Tray,Kitchen,9.00,none\n";
     store.lanes[0].import("items", uncounted).await;
-    browser.open("/stock/return");
-    browser.click("Start");
+    start_return(&browser, "In stock");
     add_line(&browser, "T1", "1");
     browser
         .click("Take out of stock")
@@ -165,14 +164,47 @@ async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_alread
         .expect("have been sold, but never received");
 
     // The grid does not ask about single lines.
-    browser.open("/stock/return");
-    browser.click("Start");
+    start_return(&browser, "In stock");
     add_line(&browser, "K1", "1");
     browser.click("Enter in a grid");
     browser.submit(&[("Quantity", "60")], "Save");
     browser
         .click("Take out of stock")
         .expect("but the stock is only");
+}
+
+fn start_return(browser: &Browser, goods: &str) {
+    browser.open("/stock/return");
+    browser.click(goods).click("Start");
+}
+
+#[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+async fn goods_that_have_left_stock_are_credited_without_leaving_it_again() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let store = start_office(1, false).await;
+    store.lanes[0].import("items", ITEMS).await;
+    browser.open(&lane_link(&store.lanes[0]));
+
+    start_delivery(&browser, "Kettles");
+    add_line(&browser, "K1", "3");
+    browser.click("Add to stock").expect("Stock was updated.");
+
+    start_return(&browser, "Already out of stock");
+    add_line(&browser, "K1", "5");
+    browser
+        .click("Book the credit")
+        .expect("The credit was booked.");
+    start_return(&browser, "In stock");
+    add_line(&browser, "K1", "1");
+    browser
+        .click("Take out of stock")
+        .expect("Stock was updated.");
+
+    assert_stock(&browser, "K1", "3", "30.00");
+    browser.expect_at("/stock/movements", "50.00");
 }
 
 #[tokio::test]

@@ -600,7 +600,8 @@ by_topic! {
                 /// The code that was scanned or typed.
                 code: String,
                 operation: StockOperation,
-                /// The change in stock, in thousandths of the item's unit.
+                /// The change in stock, in thousandths of the item's unit. For a `supplier-credit`, this is the
+                /// negated quantity of the goods, and the stock does not change.
                 milli: i64,
                 /// The previous stock level as far as the lane knew. `None` if the item was not tracked.
                 before_milli: Option<i64>,

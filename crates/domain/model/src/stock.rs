@@ -48,6 +48,13 @@ pub enum StockOperation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reference: Option<String>,
     },
+    /// A supplier's credit for goods that have already left stock, by a write-off or as a customer's faulty return.
+    /// The quantity is entered as a positive number, and the stock does not change.
+    SupplierCredit {
+        /// A reference such as the number of the supplier's credit note.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        reference: Option<String>,
+    },
     /// A physical count. The quantity is the total on the shelf, and may be 0.
     Count,
     /// A manual adjustment. A negative quantity reduces stock.
@@ -59,10 +66,19 @@ impl StockOperation {
         match self {
             StockOperation::Receive { .. } => Permission::ReceiveStock,
             StockOperation::Count => Permission::CountStock,
-            StockOperation::Adjust { .. } | StockOperation::ReturnToSupplier { .. } => {
-                Permission::AdjustStock
-            }
+            StockOperation::Adjust { .. }
+            | StockOperation::ReturnToSupplier { .. }
+            | StockOperation::SupplierCredit { .. } => Permission::AdjustStock,
         }
+    }
+
+    /// Returns whether the goods go between the store and a supplier, and so can have a cost of their own.
+    pub fn has_cost(&self) -> bool {
+        !matches!(self, StockOperation::Count | StockOperation::Adjust { .. })
+    }
+
+    pub fn changes_stock(&self) -> bool {
+        !matches!(self, StockOperation::SupplierCredit { .. })
     }
 }
 
@@ -305,8 +321,12 @@ impl Event {
         match self {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => receipt.stock_moves().collect(),
             Event::Stock(StockEvent::StockMoved {
-                item, lot, milli, ..
-            }) => vec![StockMove {
+                item,
+                lot,
+                milli,
+                operation,
+                ..
+            }) if operation.changes_stock() => vec![StockMove {
                 item,
                 lot: lot.as_deref(),
                 milli: i128::from(*milli),
@@ -315,7 +335,7 @@ impl Event {
                 movement,
                 replaced_milli,
                 ..
-            }) => vec![StockMove {
+            }) if movement.operation.changes_stock() => vec![StockMove {
                 item: &movement.item,
                 lot: movement.lot.as_deref(),
                 milli: i128::from(movement.milli) - i128::from(*replaced_milli),

@@ -17,6 +17,8 @@ pub enum WorksheetKind {
     FullCount(Option<DepartmentId>),
     Delivery,
     SupplierReturn,
+    /// A return to a supplier of goods that have already left stock.
+    SupplierCredit,
     /// A purchase order, which moves no stock.
     Order,
     Transfer(StockTransferAction),
@@ -27,7 +29,7 @@ impl WorksheetKind {
         match self {
             Self::ShelfCount | Self::FullCount(_) => Permission::CountStock,
             Self::Delivery | Self::Order => Permission::ReceiveStock,
-            Self::SupplierReturn => Permission::AdjustStock,
+            Self::SupplierReturn | Self::SupplierCredit => Permission::AdjustStock,
             Self::Transfer(_) => Permission::TransferStock,
         }
     }
@@ -42,13 +44,17 @@ impl WorksheetKind {
         match self {
             Self::Delivery => Some(StockOperation::Receive { reference }),
             Self::SupplierReturn => Some(StockOperation::ReturnToSupplier { reference }),
+            Self::SupplierCredit => Some(StockOperation::SupplierCredit { reference }),
             Self::ShelfCount | Self::FullCount(_) | Self::Order | Self::Transfer(_) => None,
         }
     }
 
     /// Returns whether the lines have a supplier's costs.
     pub fn has_costs(&self) -> bool {
-        matches!(self, Self::Delivery | Self::SupplierReturn | Self::Order)
+        matches!(
+            self,
+            Self::Delivery | Self::SupplierReturn | Self::SupplierCredit | Self::Order
+        )
     }
 
     pub fn is_count(&self) -> bool {

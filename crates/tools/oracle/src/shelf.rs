@@ -35,6 +35,8 @@ pub(crate) enum Kind {
     Delivery(Option<UnitCost>),
     /// A return to the supplier, with the credit if one was agreed.
     SentBack(Option<UnitCost>),
+    /// A supplier's credit for a quantity that was lost earlier.
+    Credited(i64, Option<UnitCost>),
     Price(UnitCost),
     /// The quantity that was found on the shelf.
     Count(i64),
@@ -139,6 +141,7 @@ impl Card {
             Kind::Price(cost) | Kind::Arrival(cost) => Some(cost),
             Kind::Delivery(cost) if slip.milli > 0 => cost,
             Kind::SentBack(cost) if slip.milli < 0 && self.last_cost.is_none() => cost,
+            Kind::Credited(1.., cost) if self.last_cost.is_none() => cost,
             _ => None,
         };
         if let Some(cost) = new_cost
@@ -153,7 +156,10 @@ impl Card {
             working.milli = found - self.stock().0;
             working.is_found = !self.is_tracked;
         }
-        self.is_tracked |= !matches!(slip.kind, Kind::Sale(_) | Kind::Return(..) | Kind::Price(_));
+        self.is_tracked |= !matches!(
+            slip.kind,
+            Kind::Sale(_) | Kind::Return(..) | Kind::Price(_) | Kind::Credited(..)
+        );
         working.is_untracked = !self.is_tracked;
 
         let milli = working.milli;
@@ -297,6 +303,10 @@ impl Card {
                     (Figure::Purchases, credit),
                     (Figure::Shrinkage, credit - value),
                 ]);
+            }
+            Kind::Credited(milli, cost) => {
+                let credit = cost.map_or(0, |cost| cost.of(-milli));
+                amounts.extend([(Figure::Purchases, credit), (Figure::Shrinkage, credit)]);
             }
             Kind::Arrival(_) => amounts.push((Figure::Shipped, -value)),
             Kind::Shipment => {

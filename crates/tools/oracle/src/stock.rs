@@ -80,6 +80,17 @@ impl Bookkeeper {
         self.file(at, item, Kind::SentBack(cost), -milli)
     }
 
+    /// Notes that the supplier credits `cost` for units that were lost earlier.
+    pub fn credit_loss(
+        &mut self,
+        at: &At,
+        item: &str,
+        milli: i64,
+        cost: Option<UnitCost>,
+    ) -> DeliveryId {
+        self.file(at, item, Kind::Credited(milli, cost), 0)
+    }
+
     /// Replaces the quantity and the cost of a delivery or a return to the supplier with the true ones.
     pub fn correct(
         &mut self,
@@ -93,6 +104,7 @@ impl Bookkeeper {
             .expect("the slip was filed");
         (slip.kind, slip.milli) = match slip.kind {
             Kind::SentBack(_) => (Kind::SentBack(cost), -milli),
+            Kind::Credited(..) => (Kind::Credited(milli, cost), 0),
             _ => (Kind::Delivery(cost), milli),
         };
         self.work_out(item);

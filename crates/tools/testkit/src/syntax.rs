@@ -348,6 +348,9 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
         "return" => StockOperation::ReturnToSupplier {
             reference: Some(words),
         },
+        "credit" => StockOperation::SupplierCredit {
+            reference: Some(words),
+        },
         "count" => StockOperation::Count,
         "adjust" => StockOperation::Adjust { reason: words },
         other => panic!("unknown stock operation {other}"),
@@ -451,6 +454,7 @@ pub fn format_event(event: &Event) -> String {
                 }
                 StockOperation::Count => "counted".to_owned(),
                 StockOperation::ReturnToSupplier { .. } => "sent back".to_owned(),
+                StockOperation::SupplierCredit { .. } => "credited".to_owned(),
                 StockOperation::Adjust { reason } => format!("put right: {reason}"),
             };
             let lot = labeled("lot", lot);

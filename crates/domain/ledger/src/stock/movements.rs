@@ -72,16 +72,14 @@ impl Rules<'_> {
                 journaled_milli,
                 ..quantity_of(version)
             };
-            return self.move_stock(&moved, books).map(drop);
+            return self.move_version(version, &moved, books);
         }
 
-        self.move_stock(
-            &Movement {
-                journaled_milli,
-                ..quantity_of(version)
-            },
-            books,
-        )?;
+        let moved = Movement {
+            journaled_milli,
+            ..quantity_of(version)
+        };
+        self.move_version(version, &moved, books)?;
 
         let key = version.document.clone();
         let mut counting = new;
@@ -91,7 +89,7 @@ impl Rules<'_> {
             }
 
             let (_, replaced) = replaced;
-            self.move_stock(&quantity_of(&replaced).reversed(), books)?;
+            self.move_version(&replaced, &quantity_of(&replaced).reversed(), books)?;
             let mut entry = replaced.cost_entry();
             entry.cancel();
             books.change(&replaced.item, (replaced.stamp, 0), CostChange::Put(entry));
@@ -104,6 +102,18 @@ impl Rules<'_> {
             CostChange::Put(version.cost_entry()),
         );
         self.put_row(Table::StockMovement, key, &counting)
+    }
+
+    fn move_version(
+        &mut self,
+        version: &StockMovement,
+        moved: &Movement<'_>,
+        books: &mut Books,
+    ) -> Result<()> {
+        if version.operation.changes_stock() {
+            self.move_stock(moved, books)?;
+        }
+        Ok(())
     }
 }
 

@@ -226,9 +226,9 @@ impl StoreView<'_> {
     }
 
     /// Gives each line without a cost the one that posting the worksheet would use: that on its order, or else the item's
-    /// last cost. A return to a supplier gets none, because it leaves at the average.
+    /// last cost. A return from stock gets none, because it leaves at the average.
     pub fn fill_in_costs(&self, sheet: &Worksheet, lines: &mut [WorksheetLine]) -> Result<()> {
-        if !matches!(sheet.kind, WorksheetKind::Delivery | WorksheetKind::Order) {
+        if !sheet.kind.has_costs() || sheet.kind == WorksheetKind::SupplierReturn {
             return Ok(());
         }
 
@@ -300,11 +300,13 @@ impl StoreView<'_> {
             uncosted_lines: 0,
         };
 
+        let is_delivery = |it: &Worksheet| it.kind == WorksheetKind::Delivery;
         for other in sheets
             .iter()
             .filter(|it| it.state == WorksheetState::Posted)
         {
-            let is_alike = other.kind == sheet.kind && other.supplier == sheet.supplier;
+            let is_alike =
+                is_delivery(other) == is_delivery(sheet) && other.supplier == sheet.supplier;
             let Some((stamp, invoice)) = invoices.get(&other.id) else {
                 continue;
             };

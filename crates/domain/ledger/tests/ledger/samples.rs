@@ -1072,7 +1072,7 @@ fn day_events() -> Vec<Event> {
     chain(events, moved).map(Event::Drawer).collect()
 }
 
-pub fn stock_operations() -> [StockOperation; 4] {
+pub fn stock_operations() -> [StockOperation; 5] {
     let word = || "12".to_owned();
     [
         StockOperation::Receive {
@@ -1081,6 +1081,9 @@ pub fn stock_operations() -> [StockOperation; 4] {
         StockOperation::Count,
         StockOperation::Adjust { reason: word() },
         StockOperation::ReturnToSupplier {
+            reference: Some(word()),
+        },
+        StockOperation::SupplierCredit {
             reference: Some(word()),
         },
     ]

@@ -95,7 +95,7 @@ pub struct StockMovement {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lot: Option<String>,
     pub operation: StockOperation,
-    /// The change in stock, in thousandths of the item's unit.
+    /// The quantity in thousandths of the item's unit, which is negative if goods leave the store.
     pub milli: i64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost: Option<UnitCost>,
@@ -127,13 +127,19 @@ impl StockMovement {
         let cause = match self.operation {
             StockOperation::Receive { .. } => CostCause::Delivery,
             StockOperation::ReturnToSupplier { .. } => CostCause::SupplierReturn,
+            StockOperation::SupplierCredit { .. } => CostCause::SupplierCredit(self.milli),
             StockOperation::Count => CostCause::Opening,
             StockOperation::Adjust { .. } => CostCause::Shrinkage,
         };
         let cost = self
             .cost
             .filter(|_| self.milli != 0 || failpoints::is("undo-keeps-cost"));
-        CostEntry::new(self.day, cause, self.milli, cost)
+        let milli = if self.operation.changes_stock() {
+            self.milli
+        } else {
+            0
+        };
+        CostEntry::new(self.day, cause, milli, cost)
     }
 }
 

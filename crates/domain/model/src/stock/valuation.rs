@@ -39,6 +39,8 @@ pub enum CostCause {
     Return(Option<SaleKey>),
     Delivery,
     SupplierReturn,
+    /// A supplier's credit for this negative quantity, which has already left stock. The movement itself has none.
+    SupplierCredit(i64),
     /// An adjustment, the variance of a count, or the difference between a shipment and what arrived.
     Shrinkage,
     TransferIn,
@@ -55,7 +57,10 @@ impl CostCause {
     pub fn starts_tracking(&self) -> bool {
         !matches!(
             self,
-            CostCause::Price | CostCause::Sale(_) | CostCause::Return(_)
+            CostCause::Price
+                | CostCause::Sale(_)
+                | CostCause::Return(_)
+                | CostCause::SupplierCredit(_)
         )
     }
 }
@@ -119,13 +124,12 @@ impl CostEntry {
     /// Returns the value of the units as a supplier or another store is charged or credited for them.
     pub fn billed_minor(&self) -> Option<i64> {
         let worth = self.worth?;
-        let agreed = match self.cause {
-            CostCause::SupplierReturn => self.cost,
-            _ => worth.passed_on,
+        let (agreed, milli) = match self.cause {
+            CostCause::SupplierReturn => (self.cost, self.milli),
+            CostCause::SupplierCredit(milli) => (self.cost, milli),
+            _ => (worth.passed_on, self.milli),
         };
-        agreed
-            .map(|cost| cost.value_minor(self.milli))
-            .or(worth.minor)
+        agreed.map(|cost| cost.value_minor(milli)).or(worth.minor)
     }
 
     /// Returns what the movement adds to the totals of its day.
@@ -138,7 +142,7 @@ impl CostEntry {
         let minor = worth.minor.unwrap_or(0);
         let billed = self.billed_minor().unwrap_or(0);
         totals.opening = worth.opening;
-        // The last units on the shelf take all of its value, even if they are credited at another cost.
+        // A credit can differ from the value that leaves: the last units take all of it, and lost ones take none.
         totals.shrinkage = billed.saturating_sub(minor);
 
         match self.cause {
@@ -151,7 +155,9 @@ impl CostEntry {
                     totals.untracked = totals.cost_of_sales;
                 }
             }
-            CostCause::Delivery | CostCause::SupplierReturn => totals.received = billed,
+            CostCause::Delivery | CostCause::SupplierReturn | CostCause::SupplierCredit(_) => {
+                totals.received = billed
+            }
             CostCause::TransferIn => totals.transferred_in = minor,
             CostCause::TransferOut(_) => totals.transferred_out = billed.saturating_neg(),
             CostCause::Shrinkage | CostCause::MergedInto(_) | CostCause::Merged => {
@@ -285,7 +291,7 @@ impl Valuer {
         let own = entry.cost.map(|cost| cost.value_minor(milli));
         let at_last_cost = self.now.stock.cost.map(|cost| cost.value_minor(milli));
         self.worths[at].minor = match entry.cause {
-            CostCause::Price => None,
+            CostCause::Price | CostCause::SupplierCredit(_) => None,
             CostCause::Return(Some(key)) if let Some(minor) = self.take_back(key, entry) => minor,
             _ if !self.now.is_tracked => {
                 let minor = own.or(at_last_cost);

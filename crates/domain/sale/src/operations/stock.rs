@@ -228,10 +228,7 @@ fn decide_movement(
 
     let currency = ctx.currency();
     let cost = args.cost.map(|cost| {
-        if !matches!(
-            operation,
-            StockOperation::Receive { .. } | StockOperation::ReturnToSupplier { .. }
-        ) {
+        if !operation.has_cost() {
             return Err(Refusal::BadCost);
         }
         UnitCost::parse(cost, currency).ok_or(Refusal::BadCost)
@@ -251,6 +248,10 @@ fn decide_movement(
         StockOperation::ReturnToSupplier { reference } => {
             let reference = trimmed(reference);
             (StockOperation::ReturnToSupplier { reference }, -1, text)
+        }
+        StockOperation::SupplierCredit { reference } => {
+            let reference = trimmed(reference);
+            (StockOperation::SupplierCredit { reference }, -1, text)
         }
         StockOperation::Adjust { reason } => {
             let reason = require_reason(reason)?;

@@ -43,9 +43,9 @@ pub fn review_stock(
             before.milli.map_or(0, |old| milli.saturating_sub(old)),
             LARGE_DIFFERENCE_USD,
         ),
-        StockOperation::Adjust { .. } | StockOperation::ReturnToSupplier { .. } => {
-            (milli, LARGE_DIFFERENCE_USD)
-        }
+        StockOperation::Adjust { .. }
+        | StockOperation::ReturnToSupplier { .. }
+        | StockOperation::SupplierCredit { .. } => (milli, LARGE_DIFFERENCE_USD),
         StockOperation::Receive { .. } => (milli, LARGE_DELIVERY_USD),
     };
     let minor = money::pro_rata(item.price.minor(), change.saturating_abs(), 1000);
@@ -53,7 +53,7 @@ pub fn review_stock(
 
     let on_hand = before
         .milli
-        .filter(|old| change < 0 && old.saturating_add(change) < 0);
+        .filter(|old| operation.changes_stock() && change < 0 && old.saturating_add(change) < 0);
     if let Some(old) = on_hand {
         notes.push(
             admin::MoreThanOnHand {

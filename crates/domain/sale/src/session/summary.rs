@@ -170,9 +170,9 @@ fn stock_action(operation: &StockOperation) -> Text {
     match operation {
         StockOperation::Receive { .. } => action::RECEIVE_STOCK,
         StockOperation::Count => action::COUNT_STOCK,
-        StockOperation::Adjust { .. } | StockOperation::ReturnToSupplier { .. } => {
-            action::ADJUST_STOCK
-        }
+        StockOperation::Adjust { .. }
+        | StockOperation::ReturnToSupplier { .. }
+        | StockOperation::SupplierCredit { .. } => action::ADJUST_STOCK,
     }
 }
 

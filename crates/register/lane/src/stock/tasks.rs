@@ -183,6 +183,9 @@ impl StockDesk<'_> {
         }
         | StockOperation::ReturnToSupplier {
             reference: Some(text),
+        }
+        | StockOperation::SupplierCredit {
+            reference: Some(text),
         } = operation
         {
             self.refuse_card_data(text)?;

@@ -147,7 +147,8 @@ impl Derived {
 
         let (cause, reference) = match &version.operation {
             StockOperation::Receive { reference } => (Cause::Delivery, reference.as_deref()),
-            StockOperation::ReturnToSupplier { reference } => {
+            StockOperation::ReturnToSupplier { reference }
+            | StockOperation::SupplierCredit { reference } => {
                 (Cause::SupplierReturn, reference.as_deref())
             }
             StockOperation::Count => (Cause::Count, None),

@@ -254,6 +254,10 @@ impl Shop {
                     cost.first().copied(),
                 )
             }),
+            ["credit", quantity, cost] => self.task(side, |clerk| {
+                let operation = StockOperation::SupplierCredit { reference: None };
+                moved(clerk, &operation, quantity, Some(cost))
+            }),
             ["price", price] => self.import(
                 side,
                 vec![Record::Stock {
@@ -382,6 +386,26 @@ fn an_undo_corrects_write_offs_as_shrinkage() {
         ),
     ] {
         check(&format!("receive 10 10, {steps}"), expected);
+    }
+}
+
+#[test]
+fn a_credit_for_lost_goods_makes_up_for_the_loss_and_moves_no_stock() {
+    for (steps, expected) in [
+        ("", [6, 18_000, 0, 0]),
+        (", correct 3 1 30", [6, 18_000, 0, 3000]),
+        (", correct 3 2 20", [6, 18_000, 0, 2000]),
+        (", undo 3", [6, 18_000, 0, 6000]),
+        (
+            ", split, correct 3 1 30, b correct 3 3 10",
+            [6, 18_000, 0, 3000],
+        ),
+        (", count 6, sell 1", [5, 15_000, 3000, 0]),
+    ] {
+        check(
+            &format!("receive 8 30, lose 2, credit 2 30{steps}"),
+            expected,
+        );
     }
 }
 

@@ -22,13 +22,6 @@ fn requested(cx: &Cx) -> OfficeResult<Vec<StockMovement>> {
     }
 }
 
-fn has_cost(movement: &StockMovement) -> bool {
-    matches!(
-        movement.operation,
-        StockOperation::Receive { .. } | StockOperation::ReturnToSupplier { .. }
-    )
-}
-
 /// Returns the name of one of a movement's fields. It does not change when lines are added or reordered.
 fn name(kind: &str, movement: &StockMovement) -> String {
     format!(
@@ -50,7 +43,7 @@ fn line_fields(cx: &Cx, records: &SiteRecords, movement: &StockMovement) -> Mark
             legend { (item_name(records, &movement.item)) @if let Some(lot) = &movement.lot { " (" (lot) ")" } }
             .pair {
                 (tracked_field(cx, &name("quantity", movement), t!(cx, "stock-quantity"), quantity, String::new()))
-                @if has_cost(movement) { (tracked_field(cx, &name("cost", movement), t!(cx, "stock-unit-cost"), cost, String::new())) }
+                @if movement.operation.has_cost() { (tracked_field(cx, &name("cost", movement), t!(cx, "stock-unit-cost"), cost, String::new())) }
             }
         }
     }

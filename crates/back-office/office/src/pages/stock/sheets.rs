@@ -31,6 +31,7 @@ pub(super) fn title(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> String
     let (kind, part) = match &sheet.kind {
         WorksheetKind::Delivery => ("stock-delivery", None),
         WorksheetKind::SupplierReturn => ("stock-return", None),
+        WorksheetKind::SupplierCredit => ("stock-return", Some(t!(cx, "stock-return-gone"))),
         WorksheetKind::Order => ("orders-draft-title", None),
         WorksheetKind::ShelfCount => ("stock-cause-count", None),
         WorksheetKind::FullCount(None) => {
@@ -313,6 +314,7 @@ fn actions(cx: &Cx, sheet: &Worksheet, lines: &[WorksheetLine]) -> Markup {
         WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => None,
         WorksheetKind::Delivery => Some("stock-post-delivery"),
         WorksheetKind::SupplierReturn => Some("stock-post-return"),
+        WorksheetKind::SupplierCredit => Some("stock-post-credit"),
         WorksheetKind::Order => Some("orders-place"),
         WorksheetKind::Transfer(Request { .. }) => Some("stock-send-request"),
         WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => Some("stock-ship"),
@@ -334,7 +336,7 @@ fn actions(cx: &Cx, sheet: &Worksheet, lines: &[WorksheetLine]) -> Markup {
         }
         @if sheet.kind.is_count() && !cx.may(Permit::Manage) { (cx.hint("stock-manager-reviews")) }
         @if matches!(sheet.kind, WorksheetKind::Transfer(_)) { (cx.hint("stock-transfer-final")) }
-        @if sheet.kind == WorksheetKind::SupplierReturn { (cx.hint("stock-return-not-restocked")) }
+        @if sheet.kind == WorksheetKind::SupplierCredit { (cx.hint("stock-credit-hint")) }
     }
 }
 
@@ -412,6 +414,7 @@ pub(super) fn add(cx: &Cx) -> PageResult {
         WorksheetKind::Delivery
         | WorksheetKind::Order
         | WorksheetKind::SupplierReturn
+        | WorksheetKind::SupplierCredit
         | WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => {
             entry::review(
                 cx,
@@ -611,7 +614,9 @@ fn review_posting(
     let moves_stock = !sheet.kind.is_count()
         && !matches!(
             sheet.kind,
-            WorksheetKind::Order | WorksheetKind::Transfer(Request { .. })
+            WorksheetKind::Order
+                | WorksheetKind::SupplierCredit
+                | WorksheetKind::Transfer(Request { .. })
         );
     if !moves_stock || sheet.state != WorksheetState::Open || cx.is_confirmed() {
         return Ok(());
@@ -695,6 +700,7 @@ pub(super) fn post(cx: &Cx) -> PageResult {
         WorksheetKind::Delivery | WorksheetKind::SupplierReturn => {
             confirm(cx, &next, "stock-updated", &done)
         }
+        WorksheetKind::SupplierCredit => confirm(cx, &next, "stock-credited", &done),
         _ => confirm(cx, "/stock", "stock-updated", &done),
     }
 }

@@ -104,20 +104,29 @@ pub(super) fn delivery_page(cx: &Cx) -> PageResult {
 }
 
 pub(super) fn return_page(cx: &Cx) -> PageResult {
+    // Neither is preselected, because the wrong one miscounts the stock.
+    let goods = cx.options(&[
+        ("stocked", "stock-return-stocked"),
+        ("gone", "stock-return-gone"),
+    ]);
     let fields = html! {
         p { (t!(cx, "stock-return-hint")) }
+        (field(cx, "goods", "stock-return-goods").choice(goods).hint("stock-return-goods-hint"))
         (field(cx, "name", "stock-delivery-name").hint("stock-optional"))
     };
     start_page(cx, "stock-return", Permission::AdjustStock, fields)
 }
 
 pub(super) fn supplier_return(cx: &Cx) -> PageResult {
-    start(
-        cx,
-        WorksheetKind::SupplierReturn,
-        read_name(cx),
-        return_page,
-    )
+    let kind = cx.read("goods", "form-required", |goods| match goods {
+        "stocked" => Some(WorksheetKind::SupplierReturn),
+        "gone" => Some(WorksheetKind::SupplierCredit),
+        _ => None,
+    });
+    match kind {
+        Some(kind) => start(cx, kind, read_name(cx), return_page),
+        None => return_page(cx),
+    }
 }
 
 pub(super) fn count_page(cx: &Cx) -> PageResult {

@@ -97,6 +97,9 @@ impl StockDesk<'_> {
             WorksheetKind::SupplierReturn => {
                 self.movement(&StockOperation::ReturnToSupplier { reference: None }, &line)?
             }
+            WorksheetKind::SupplierCredit => {
+                self.movement(&StockOperation::SupplierCredit { reference: None }, &line)?
+            }
             WorksheetKind::Order => {
                 self.check_orderable(&line)?;
                 Vec::new()
@@ -346,7 +349,9 @@ impl StockDesk<'_> {
             WorksheetKind::Order => {
                 return self.set_order_stage(id, model::OrderStage::Placed).await;
             }
-            WorksheetKind::Delivery | WorksheetKind::SupplierReturn => {
+            WorksheetKind::Delivery
+            | WorksheetKind::SupplierReturn
+            | WorksheetKind::SupplierCredit => {
                 closed_order = self.close_if_complete(&sheet, &lines)?;
                 self.post_lines(&mut sheet, lines, day)?
             }

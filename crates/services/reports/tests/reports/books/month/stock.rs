@@ -277,17 +277,25 @@ impl Month {
         let typed = self.chance(50).then_some(cost);
 
         let at_cost = typed.map_or(String::new(), |cost| format!("at {}", typed_cost(cost)));
+        let is_in_stock = self.chance(65);
+        let operation = if is_in_stock { "return" } else { "credit" };
         let text = format!(
-            "stock return {} x {} {at_cost}",
+            "stock {operation} {} x {} {at_cost}",
             product.id,
             format_milli(milli)
         );
         self.store.run(register, &text);
-        let id = self
-            .books
-            .send_back(&self.at(register), product.id, milli, typed.map(unit_cost));
-        if typed.is_none() && self.chance(50) {
-            self.note_typo(register, id, milli, cost);
+
+        let at = self.at(register);
+        let credit = typed.map(unit_cost);
+        let id = if is_in_stock {
+            self.books.send_back(&at, product.id, milli, credit)
+        } else {
+            self.books.credit_loss(&at, product.id, milli, credit)
+        };
+        if self.chance(50) {
+            let milli = if self.chance(30) { milli - 1000 } else { milli };
+            self.note_typo(register, id, milli.max(0), cost);
         }
     }
 
