@@ -41,7 +41,7 @@ fn receive(browser: &Browser) {
     browser.click("Zinc Kettle");
     browser.fill("Quantity", "two");
     browser.fill("Unit cost", "720");
-    browser.click("Receive by the case");
+    browser.click("Enter by the case");
     browser.fill("Units per case", "6");
     browser.click("Add to list").expect("Enter a quantity");
     browser.fill("Quantity", "2");
