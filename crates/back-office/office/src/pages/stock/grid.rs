@@ -25,7 +25,7 @@ struct Cell<'a> {
 /// Returns the worksheet and its rows. A row is one item, or all variants of a product.
 fn rows<'a>(cx: &Cx, records: &'a SiteRecords) -> OfficeResult<(Worksheet, Vec<Vec<Cell<'a>>>)> {
     let (sheet, lines) = sheets::load(cx, records)?;
-    if sheet.state != WorksheetState::Open || !sheet.kind.has_costs() {
+    if !sheet.kind.has_costs() {
         return Err(OfficeError::NotFound);
     }
 
@@ -93,6 +93,9 @@ fn field_name(kind: &str, item: &Item) -> String {
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let (sheet, rows) = rows(cx, &records)?;
+    if sheet.state != WorksheetState::Open {
+        return cx.redirect(&sheets::url(cx, &sheet.id));
+    }
 
     let quantity = |cell: &Cell<'_>| {
         let label = cell
@@ -199,7 +202,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
             }
         }
     }
-    if cx.has_errors() || cx.has(form::DECLINED) {
+    if cx.has_errors() || cx.has(form::DECLINED) || sheet.state != WorksheetState::Open {
         return page(cx);
     }
     if !questions.is_empty() && !cx.is_confirmed() {
