@@ -1258,7 +1258,13 @@ orders-new = Neue Bestellung bei { $supplier }
 orders-choose-store = Bestellungen gehören zu einer Filiale. Wählen Sie zuerst eine Filiale.
 orders-suggested = Vorschlag
 orders-lead = Hinzu kommen die Tage bis zur Lieferung: { $days }
-orders-demand = { $sold } verkauft an { $stocked } Tagen mit Bestand = { $daily } pro Tag, × { $days } Tage = { $expected }.
+orders-demand = { $sold } verkauft an { $stocked ->
+        [one] { $stocked } Tag
+       *[other] { $stocked } Tagen
+    } mit Bestand = { $daily } pro Tag, × { $days ->
+        [one] { $days } Tag
+       *[other] { $days } Tage
+    } = { $expected }.
 orders-no-demand = Keine Verkäufe in den sechs Wochen bis gestern.
 orders-unknown-demand = Nur die Filiale kennt die Verkäufe dieses Artikels.
 orders-minimum = Zuzüglich Mindestbestand von { $quantity }.

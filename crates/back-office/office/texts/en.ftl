@@ -1259,7 +1259,13 @@ orders-new = New order from { $supplier }
 orders-choose-store = Orders belong to one store. Choose a store first.
 orders-suggested = Suggested
 orders-lead = Days until delivery, which are added: { $days }
-orders-demand = { $sold } sold in { $stocked } days in stock = { $daily } a day, × { $days } days = { $expected }.
+orders-demand = { $sold } sold in { $stocked ->
+        [one] { $stocked } day
+       *[other] { $stocked } days
+    } in stock = { $daily } a day, × { $days ->
+        [one] { $days } day
+       *[other] { $days } days
+    } = { $expected }.
 orders-no-demand = No sales in the six weeks before today.
 orders-unknown-demand = Only the store knows the sales of this item.
 orders-minimum = Plus a minimum stock of { $quantity }.

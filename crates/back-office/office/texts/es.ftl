@@ -1258,7 +1258,13 @@ orders-new = Nuevo pedido a { $supplier }
 orders-choose-store = Cada pedido pertenece a una tienda. Elija primero una tienda.
 orders-suggested = Sugerencia
 orders-lead = Se suman los días hasta la entrega: { $days }
-orders-demand = { $sold } vendidos en { $stocked } días con existencias = { $daily } al día, × { $days } días = { $expected }.
+orders-demand = { $sold } vendidos en { $stocked ->
+        [one] { $stocked } día
+       *[other] { $stocked } días
+    } con existencias = { $daily } al día, × { $days ->
+        [one] { $days } día
+       *[other] { $days } días
+    } = { $expected }.
 orders-no-demand = Sin ventas en las seis semanas anteriores a hoy.
 orders-unknown-demand = Solo la tienda conoce las ventas de este artículo.
 orders-minimum = Más un stock mínimo de { $quantity }.

@@ -1258,7 +1258,13 @@ orders-new = Nouvelle commande chez { $supplier }
 orders-choose-store = Chaque commande appartient à un magasin. Choisissez d’abord un magasin.
 orders-suggested = Suggestion
 orders-lead = S’y ajoutent les jours avant la livraison : { $days }
-orders-demand = { $sold } vendus en { $stocked } jours en stock = { $daily } par jour, × { $days } jours = { $expected }.
+orders-demand = { $sold } vendus en { $stocked ->
+        [one] { $stocked } jour
+       *[other] { $stocked } jours
+    } en stock = { $daily } par jour, × { $days ->
+        [one] { $days } jour
+       *[other] { $days } jours
+    } = { $expected }.
 orders-no-demand = Aucune vente dans les six semaines précédant ce jour.
 orders-unknown-demand = Seul le magasin connaît les ventes de cet article.
 orders-minimum = Plus un stock minimum de { $quantity }.
