@@ -420,8 +420,8 @@ by_topic! {
 
         /// Inventory.
         Stock(StockCommand) {
-            /// Records a delivery, a count or an adjustment. A kit, such as a case, is received and adjusted
-            /// through its components.
+            /// Records a delivery, a count, an adjustment or a return to a supplier. A kit, such as a case, is received and
+            /// adjusted through its components.
             Stock {
                 code: String,
                 /// The quantity in pieces or kilograms. It may be negative only for an adjustment, and zero only for
@@ -431,7 +431,7 @@ by_topic! {
                 /// The lot number, for lot-tracked items whose code does not include it.
                 #[serde(default)]
                 lot: Option<String>,
-                /// The cost of one unit of a delivery, with up to four decimal places.
+                /// The supplier's cost of one unit, with up to four decimal places. A `supplier-credit` needs one.
                 #[serde(default)]
                 cost: Option<String>,
             /// Whether to record a quantity or a cost that looks like a mistake. Without this, the command is then

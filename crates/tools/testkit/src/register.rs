@@ -270,8 +270,12 @@ impl FakeStoreState {
         use model::StockEvent::{StockCounted, StockMoved};
         match event {
             Event::Stock(StockMoved {
-                item, milli, cost, ..
-            }) => {
+                item,
+                milli,
+                cost,
+                operation,
+                ..
+            }) if operation.changes_stock() => {
                 let stock = self.stock_values.entry(item.clone()).or_default();
                 cost.map(|cost| stock.set_cost(cost));
                 match cost {

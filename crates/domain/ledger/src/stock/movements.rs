@@ -62,7 +62,9 @@ impl Rules<'_> {
         books: &mut Books,
     ) -> Result<()> {
         let version = &new.1;
-        self.clear_last_unit(&version.item)?;
+        if version.operation.changes_stock() {
+            self.clear_last_unit(&version.item)?;
+        }
 
         // The tentative state also applies entries that were committed first, and then finds their own version.
         let known = self.row::<RankedMovement>(Table::StockMovement, &version.document)?;

@@ -119,9 +119,8 @@ impl<'a> OfficeClerk<'a> {
 
         let (sign, cost) = match known.operation {
             StockOperation::Receive { .. } => (1, new.cost),
-            StockOperation::ReturnToSupplier { .. } | StockOperation::SupplierCredit { .. } => {
-                (-1, new.cost)
-            }
+            StockOperation::ReturnToSupplier { .. } => (-1, new.cost),
+            StockOperation::SupplierCredit { .. } => (-1, Some(new.cost.ok_or(Refusal::BadCost)?)),
             _ => (if known.milli > 0 { 1 } else { -1 }, None),
         };
         let mut movement = StockMovement {

@@ -234,6 +234,9 @@ fn decide_movement(
         UnitCost::parse(cost, currency).ok_or(Refusal::BadCost)
     });
     let cost = cost.transpose()?;
+    if cost.is_none() && !operation.changes_stock() {
+        return Err(Refusal::BadCost);
+    }
 
     let trimmed = |reference: &Option<String>| {
         let text = reference.as_deref().map(str::trim);

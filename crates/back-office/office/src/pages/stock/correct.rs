@@ -148,7 +148,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 
     // A new day can move the goods to the other side of a count.
     let hour = cx.site.settings.day_starts_at_hour;
-    let redated = all.iter().filter_map(|known| {
+    let moving = all.iter().filter(|known| known.operation.changes_stock());
+    let redated = moving.filter_map(|known| {
         let line = lines
             .iter()
             .find(|it| it.document == known.document && it.day != known.day)?;

@@ -98,7 +98,18 @@ impl StockDesk<'_> {
                 self.movement(&StockOperation::ReturnToSupplier { reference: None }, &line)?
             }
             WorksheetKind::SupplierCredit => {
-                self.movement(&StockOperation::SupplierCredit { reference: None }, &line)?
+                let level = self
+                    .store
+                    .view_tentative(|store| store.stock_level(&line.item))?;
+                let cost = line.cost.or(level.and_then(|it| it.stock.cost));
+                let credited = StockTaskLine {
+                    cost,
+                    ..line.clone()
+                };
+                self.movement(
+                    &StockOperation::SupplierCredit { reference: None },
+                    &credited,
+                )?
             }
             WorksheetKind::Order => {
                 self.check_orderable(&line)?;

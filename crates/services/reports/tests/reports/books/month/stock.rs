@@ -274,10 +274,10 @@ impl Month {
     fn send_back(&mut self, register: u32, product: Product) {
         let milli = self.any_milli(product, 1..4);
         let cost = self.any_cost(product);
-        let typed = self.chance(50).then_some(cost);
+        let is_in_stock = self.chance(65);
+        let typed = (!is_in_stock || self.chance(50)).then_some(cost);
 
         let at_cost = typed.map_or(String::new(), |cost| format!("at {}", typed_cost(cost)));
-        let is_in_stock = self.chance(65);
         let operation = if is_in_stock { "return" } else { "credit" };
         let text = format!(
             "stock {operation} {} x {} {at_cost}",
