@@ -173,6 +173,51 @@ async fn a_delivery_keeps_its_lines_and_asks_before_it_is_free_or_counted_alread
         .expect("but the stock is only");
 }
 
+#[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
+async fn a_correction_reaches_the_lines_that_took_over_its_mistake() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let store = start_office(1, false).await;
+    store.lanes[0].import("items", ITEMS).await;
+    browser.open(&lane_link(&store.lanes[0]));
+
+    start_delivery(&browser, "Mistyped");
+    add_line(&browser, "K1", "2");
+    browser.click("Enter in a grid");
+    browser.submit(&[("Unit cost", "15")], "Save");
+    browser.click("Add to stock").expect("Stock was updated.");
+    let mistyped = browser.url();
+
+    start_delivery(&browser, "Next");
+    add_line(&browser, "K1", "3");
+    browser.click("Add to stock").expect("Stock was updated.");
+    start_return(&browser, "Already out of stock");
+    add_line(&browser, "K1", "7");
+    browser
+        .click("Book the credit")
+        .expect("The credit was booked.");
+    browser.expect_at("/stock/movements", "105.00");
+
+    for is_chosen in [false, true] {
+        browser.open(&mistyped);
+        browser.click("css:a[href*=correct]");
+        browser.fill("Unit cost", "12");
+        if is_chosen {
+            browser.click("css:input[name=later]");
+        }
+        browser.click("Save correction");
+        browser.expect(if is_chosen {
+            "Lines corrected: 3"
+        } else {
+            "keep it: 2"
+        });
+    }
+    assert_stock(&browser, "K1", "6", "70.00");
+    browser.expect_at("/stock/movements", "84.00");
+}
+
 fn start_return(browser: &Browser, goods: &str) {
     browser.open("/stock/return");
     browser.click(goods).click("Start");

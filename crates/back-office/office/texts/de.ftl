@@ -1231,6 +1231,7 @@ labels-waiting-count = { $count ->
    *[other] { $count } Preise warten auf ihre Etiketten
 }
 stock-correct-void = Alle Positionen stornieren, weil sie doppelt oder versehentlich erfasst wurden
+stock-correct-later = Auch spätere Lieferungen und Rücksendungen mit demselben Einkaufspreis korrigieren
 stock-grid = In Tabelle erfassen
 stock-grid-hint = Geben Sie die Menge jedes Artikels in Einheiten ein. Bleibt ein Einkaufspreis leer, gilt der aus der Bestellung, sonst der letzte.
 suppliers-title = Lieferanten

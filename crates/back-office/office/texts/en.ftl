@@ -1232,6 +1232,7 @@ labels-waiting-count = { $count ->
    *[other] { $count } prices are waiting for their labels
 }
 stock-correct-void = Take back all lines, because they were entered twice or by mistake
+stock-correct-later = Also correct later deliveries and returns that have the same cost
 stock-grid = Enter in a grid
 stock-grid-hint = Enter the quantity of each item in units. Leave a cost empty to use the one on the order, or else the last one.
 suppliers-title = Suppliers

@@ -1231,6 +1231,7 @@ labels-waiting-count = { $count ->
    *[other] { $count } precios están a la espera de sus etiquetas
 }
 stock-correct-void = Anular todas las líneas, porque se registraron dos veces o por error
+stock-correct-later = Corregir también las entregas y devoluciones posteriores con el mismo coste
 stock-grid = Introducir en una tabla
 stock-grid-hint = Indique la cantidad de cada artículo en unidades. Deje un coste vacío para usar el del pedido o, en su defecto, el último.
 suppliers-title = Proveedores

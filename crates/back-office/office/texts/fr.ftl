@@ -1231,6 +1231,7 @@ labels-waiting-count = { $count ->
    *[other] { $count } prix attendent leur étiquette
 }
 stock-correct-void = Annuler toutes les lignes, car elles ont été saisies deux fois ou par erreur
+stock-correct-later = Corriger aussi les livraisons et retours ultérieurs qui ont le même coût
 stock-grid = Saisir dans une grille
 stock-grid-hint = Saisissez la quantité de chaque article en unités. Laissez un coût vide pour reprendre celui de la commande ou, à défaut, le dernier.
 suppliers-title = Fournisseurs

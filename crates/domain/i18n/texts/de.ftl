@@ -1277,6 +1277,7 @@ admin-sold-untracked = Artikel, die verkauft, aber nie angeliefert oder gezählt
 admin-order-lines = Eine Bestellung braucht 1 bis { $max } Artikel.
 admin-beyond-order = Artikel, die nicht bestellt wurden oder die offene Menge übersteigen: { $count }, etwa { $name }. Alle werden eingebucht.
 admin-above-ordered-cost = Artikel, die mehr kosten als in der Bestellung: { $count }, etwa { $name }.
+admin-later-lines-keep-cost = Spätere Positionen, die den alten Einkaufspreis haben und behalten: { $count }, etwa { $name } am { $day }. Haben sie den Fehler übernommen, gehen Sie zurück und wählen Sie „Auch spätere Lieferungen“.
 admin-kept-terms = Artikel, die eine Steuer, ein Mindestalter oder eine EBT-Einstellung behalten, die ihre neue Kategorie nicht hat: { $count }. Zum Beispiel gilt für { $name }: { $terms }.
 admin-set-apart = Artikel, die die neue Vorgabe nicht übernehmen, weil sie von den übrigen abweichen: { $count }. Zum Beispiel behält { $name } { $terms }. Um auch sie zu ändern, bearbeiten Sie sie einzeln oder gesammelt.
 admin-own-items-lack-defaults = Artikel, die nur einige Filialen führen und die die Vorgaben der Kette für { $category } nicht erhalten: { $count }, etwa { $name }. Sie behalten Steuer, Mindestalter und EBT-Einstellung. Um das danach zu ändern, öffnen Sie die Kategorie für diese Filialen und wählen Sie „Auf alle Artikel anwenden“.

@@ -1308,6 +1308,7 @@ admin-sold-untracked = Items that have been sold, but never received or counted:
 admin-order-lines = An order needs from 1 to { $max } items.
 admin-beyond-order = Items that were not ordered, or of which there are more than are due: { $count }, such as { $name }. All of them are added to stock.
 admin-above-ordered-cost = Items that cost more than on the order: { $count }, such as { $name }.
+admin-later-lines-keep-cost = Later lines that have the old cost, and keep it: { $count }, such as { $name } on { $day }. If they took over the mistake, go back and choose “Also correct later deliveries”.
 admin-kept-terms = Items that keep a tax, minimum age or EBT setting which their new category does not have: { $count }. For example, { $name } sells with { $terms }.
 admin-set-apart = Items that do not take the new default, because they differ from the others: { $count }. For example, { $name } keeps { $terms }. To change them too, edit them or use Bulk change.
 admin-own-items-lack-defaults = Items that only some stores have, and that do not get the chain’s defaults for { $category }: { $count }, such as { $name }. They keep their tax, minimum age and EBT setting. To change that afterward, open the category for those stores, and choose “Apply to all items”.

@@ -1277,6 +1277,7 @@ admin-sold-untracked = Artículos vendidos que nunca se recibieron ni se contaro
 admin-order-lines = Un pedido debe tener de 1 a { $max } artículos.
 admin-beyond-order = Artículos que no se pidieron o que superan la cantidad pendiente: { $count }, como { $name }. Todos se añaden a las existencias.
 admin-above-ordered-cost = Artículos que cuestan más que en el pedido: { $count }, como { $name }.
+admin-later-lines-keep-cost = Líneas posteriores que tienen el coste anterior y lo conservan: { $count }, como { $name } el { $day }. Si heredaron el error, vuelva atrás y elija «Corregir también las entregas».
 admin-kept-terms = Artículos que conservan un impuesto, una edad mínima o un ajuste de EBT que su nueva categoría no tiene: { $count }. Por ejemplo, { $name } se vende con { $terms }.
 admin-set-apart = Artículos que no toman el nuevo valor predeterminado porque difieren de los demás: { $count }. Por ejemplo, { $name } conserva { $terms }. Para cambiarlos también, edítelos uno a uno o en bloque.
 admin-own-items-lack-defaults = Artículos que solo tienen algunas tiendas y que no reciben los valores de la cadena para { $category }: { $count }, como { $name }. Conservan su impuesto, edad mínima y ajuste de EBT. Para cambiarlo después, abra la categoría en esas tiendas y elija «Aplicar a todos los artículos».

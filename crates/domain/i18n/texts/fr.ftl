@@ -1277,6 +1277,7 @@ admin-sold-untracked = Articles vendus, mais jamais reçus ni comptés : { $coun
 admin-order-lines = Une commande doit contenir de 1 à { $max } articles.
 admin-beyond-order = Articles non commandés, ou dont la quantité dépasse le reste à recevoir : { $count }, comme { $name }. Tous sont ajoutés au stock.
 admin-above-ordered-cost = Articles qui coûtent plus cher que sur la commande : { $count }, comme { $name }.
+admin-later-lines-keep-cost = Lignes ultérieures qui ont l’ancien coût et le gardent : { $count }, comme { $name } le { $day }. Si elles ont repris l’erreur, revenez en arrière et choisissez « Corriger aussi les livraisons ».
 admin-kept-terms = Articles qui gardent une taxe, un âge minimum ou un réglage EBT que leur nouvelle catégorie n’a pas : { $count }. Par exemple, { $name } se vend avec { $terms }.
 admin-set-apart = Articles qui ne prennent pas la nouvelle valeur par défaut, car ils diffèrent des autres : { $count }. Par exemple, { $name } garde { $terms }. Pour les changer aussi, modifiez-les un par un ou en masse.
 admin-own-items-lack-defaults = Articles que seuls certains magasins ont, et qui ne reçoivent pas les valeurs de l’enseigne pour { $category } : { $count }, comme { $name }. Ils gardent leur taxe, leur âge minimum et leur réglage EBT. Pour changer cela ensuite, ouvrez la catégorie pour ces magasins et choisissez « Appliquer à tous les articles ».

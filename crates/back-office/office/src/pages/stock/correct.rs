@@ -1,13 +1,19 @@
 //! Corrects the quantities, costs and day of a delivery, a return to a supplier or a write-off.
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 use model::{StockCorrection, StockMovement, StockOperation, StockTask, format_milli};
 use money::Unit;
+use reports::{MovementCause, RowRange};
 
 use super::entry::{is_edited, tracked_field};
 use super::{SiteStock, cost_text, entry, item_name, read_ledger, sheets};
 use crate::form::{self, field};
 use crate::{Cx, OfficeError, OfficeResult, PageResult, SiteRecords, t, table};
+
+/// The number of an item's latest deliveries, and of its returns, that are searched for a mistaken cost.
+const LATER_ROWS_MAX: usize = 200;
 
 /// Returns the movement that the parameter `document` names, or else those of the worksheet `id`.
 fn requested(cx: &Cx) -> OfficeResult<Vec<StockMovement>> {
@@ -62,6 +68,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let fields = html! {
         p { (t!(cx, "stock-correct-hint")) }
         @for movement in shown { (line_fields(cx, &records, movement)) }
+        @if all[0].operation.has_cost() { (field(cx, "later", "stock-correct-later").checkbox(false)) }
         @if all.len() > 1 { (field(cx, "void", "stock-correct-void").checkbox(false)) }
         (form::hidden("was-day", cx.posted("was-day").unwrap_or(&day.to_string())))
         (field(cx, "day", "stock-day").date(day))
@@ -133,12 +140,48 @@ fn read(
     (new != unchanged).then_some(new)
 }
 
+/// Returns the same change of cost for each later movement that has the old one. A line without a cost of its own is
+/// posted with the last one, so a typo spreads.
+fn later_corrections(
+    cx: &Cx,
+    known: &StockMovement,
+    new: &StockCorrection,
+) -> OfficeResult<Vec<StockCorrection>> {
+    if known.cost.is_none() || new.cost.is_none() || new.cost == known.cost {
+        return Ok(Vec::new());
+    }
+
+    let filter = cx.filter(known.day, cx.site.today.next());
+    let mut documents = Vec::new();
+    for cause in [MovementCause::Delivery, MovementCause::SupplierReturn] {
+        let range = RowRange::first(LATER_ROWS_MAX);
+        let rows = cx.report(|db| {
+            reports::stock_movements(db, &filter, Some(&known.item), Some(cause), range)
+        })?;
+        documents.extend(rows.into_iter().filter_map(|row| row.document));
+    }
+
+    let found: Vec<_> = read_ledger(cx, |store| {
+        documents
+            .iter()
+            .map(|it| store.stock_movement(it))
+            .collect()
+    })?;
+    let later = found.into_iter().flatten();
+    let later = later.filter(|it| it.stamp > known.stamp && it.cost == known.cost && it.milli != 0);
+    Ok(Vec::from_iter(later.map(|it| StockCorrection {
+        milli: it.milli.saturating_abs(),
+        cost: new.cost,
+        ..it.undone()
+    })))
+}
+
 pub(super) fn save(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let stock = cx.stock()?;
     let mut questions = Vec::new();
     let all = requested(cx)?;
-    let lines = Vec::from_iter(
+    let mut lines = Vec::from_iter(
         all.iter()
             .filter_map(|known| read(cx, &records, &stock, known, &mut questions)),
     );
@@ -160,6 +203,27 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         Some((&known.item, known.lot.as_deref(), earliest_ms))
     });
     questions.extend(super::sheets::review_dating(cx, &records, redated)?.map(admin::Question));
+
+    let mut later = BTreeMap::new();
+    for known in &all {
+        if let Some(new) = lines.iter().find(|it| it.document == known.document) {
+            let found = later_corrections(cx, known, new)?.into_iter();
+            later.extend(found.map(|it| (it.document.clone(), (&known.item, it))));
+        }
+    }
+    later.retain(|document, _| all.iter().all(|it| it.document != *document));
+
+    if cx.has("later") {
+        lines.extend(later.into_values().map(|(_, line)| line));
+    } else if let Some((item, line)) = later.values().next() {
+        let question = i18n::admin::LaterLinesKeepCost {
+            count: later.len(),
+            name: item_name(&records, item),
+            day: line.day,
+        };
+        questions.push(admin::Question(question.note()));
+    }
+
     if !questions.is_empty() && !cx.is_confirmed() {
         return Err(OfficeError::Question(questions));
     }
