@@ -15,7 +15,7 @@ use model::{
     ReturnCommand, ReturnedLine, StockOperation, Tally,
 };
 use money::Money;
-use oracle::{At, Bookkeeper, Figure, Line, Origin, Payment, Sums, Tax, UnitCost};
+use oracle::{At, Bookkeeper, Figure, Line, Origin, Payment, Place, Sums, Tax, UnitCost};
 use tokio::time::{Instant, sleep};
 
 use crate::cashier::LaneCheckout;
@@ -35,6 +35,8 @@ const PAUSE_MS: (u64, u64) = (50, 600);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long head office may take to hear of the last change in stock.
 const STOCK_REPORT_MAX: Duration = Duration::from_secs(40);
+/// The time within which the leader must have posted a count of the safe.
+const SAFE_POSTED_MAX: Duration = Duration::from_secs(10);
 
 /// A line that was paid in cash and can still be returned.
 struct Returnable {
@@ -343,7 +345,8 @@ impl Shop {
         let drop = DrawerCommand::CashDrop { amount, kind: None };
         self.send(register, Command::Drawer(drop)).await?;
 
-        self.books.drop_to_safe(&self.at(register), minor);
+        self.books
+            .carry(&self.at(register), Place::Drawer, Place::Safe, minor);
         Ok(())
     }
 
@@ -352,7 +355,9 @@ impl Shop {
         let open = Command::Drawer(DrawerCommand::OpenDrawer { float });
         self.send(register, open).await?;
 
-        self.books.open_drawer(&self.at(register), found);
+        let at = self.at(register);
+        let added = found - self.books.cash_in_drawer(at.register);
+        self.books.open_drawer(&at, (-added).max(0), added.max(0));
         Ok(())
     }
 
@@ -396,7 +401,15 @@ impl Shop {
             self.send(register, close).await?;
         }
 
+        let counted = self.books.cash_in_safe().max(0) + 100 * self.between(0, 3);
+        let count = DrawerCommand::CountSafe {
+            amount: typed(counted),
+        };
         self.wait_for_replicas().await;
+        self.send(0, Command::Drawer(count)).await?;
+        self.books.count_safe(&self.at(0), counted);
+        sleep(SAFE_POSTED_MAX).await;
+
         let close = Command::Drawer(DrawerCommand::CloseStore { day: None });
         self.send(0, close).await.map(drop)
     }
@@ -468,7 +481,7 @@ fn compare_export(books: &StoreBooks, expected: &Sums) -> Option<String> {
         (Figure::Drawers, debit(&[C::Cash])),
         (Figure::Safe, debit(&[C::Safe])),
         (Figure::ChangeFund, debit(&[C::ChangeFund])),
-        (Figure::Deposit, debit(&[C::Undeposited])),
+        (Figure::Bank, debit(&[C::Bank])),
         (Figure::OverShort, -debit(&[C::OverShort])),
     ];
     compare("export", &found, expected)

@@ -5,7 +5,7 @@
 
 use ledger::ExceptionKind;
 use model::{
-    CartEvent, CashMovement, CountedCash, DrawerCommand, DrawerEvent, Event, Refusal, SaleEvent,
+    CartEvent, CashPlace, CountedCash, DrawerCommand, DrawerEvent, Event, Refusal, SaleEvent,
     Tender,
 };
 use tokio::sync::OwnedRwLockReadGuard;
@@ -62,11 +62,12 @@ impl CashTracker {
             }
             Event::Sale(SaleEvent::CartOpened { .. }) => self.may_be_prepaid = false,
             Event::Drawer(DrawerEvent::CashMoved {
-                movement, amount, ..
-            }) => self.add(match movement {
-                CashMovement::PayIn => amount.minor(),
-                CashMovement::Drop | CashMovement::PayOut => -amount.minor(),
-            }),
+                from, to, amount, ..
+            }) => {
+                let sign =
+                    i64::from(*to == CashPlace::Drawer) - i64::from(*from == CashPlace::Drawer);
+                self.add(sign * amount.minor());
+            }
             Event::Cart(CartEvent::Tendered {
                 tender: Tender::Cash { amount },
                 ..
@@ -186,7 +187,7 @@ impl SimCashier {
         let counted = (balance + off).max(0);
         let command = DrawerCommand::CountDrawer {
             counted: denominations(counted),
-            // The next drawer still opens with the usual float, so it is sometimes over.
+            // The next drawer still opens with the usual float, so it is sometimes topped up from the safe.
             stays: (off < 0).then(|| Cents(FLOAT_MINOR + off).to_string()),
         };
         let Some(done) = self.expect_ok(command).await else {

@@ -11,8 +11,8 @@ use std::mem;
 
 use ledger::{DayFigures, Entry, LaneId};
 use model::{
-    BusinessDay, Cart, CartEvent, CashMovement, DrawerEvent, Event, Receipt, SaleEvent, Tally,
-    Tender, TenderKind,
+    BusinessDay, Cart, CartEvent, CashPlace, DrawerEvent, Event, Receipt, SaleEvent, Tally, Tender,
+    TenderKind,
 };
 
 use super::receipts::minor;
@@ -47,6 +47,7 @@ pub struct CashFlows {
 struct CashMovements {
     floats: i128,
     drops: i128,
+    loans: i128,
     paid_in: i128,
     paid_out: i128,
     over_short: i128,
@@ -143,7 +144,7 @@ impl CashFlows {
             DrawerEvent::DrawerOpened { float, .. } => {
                 let float = minor(*float);
                 self.moved.floats += float;
-                self.moved.over_short += float - self.stayed.unwrap_or(float);
+                self.moved.over_short += (float - self.stayed.unwrap_or(0)).min(0);
                 self.drawer = Some(float + mem::take(&mut self.uncounted));
             }
             DrawerEvent::PrepaymentRefunded { tenders, .. } => {
@@ -156,13 +157,17 @@ impl CashFlows {
                 self.moved.refunded_prepayments += cash;
             }
             DrawerEvent::CashMoved {
-                movement, amount, ..
+                from, to, amount, ..
             } => {
+                use CashPlace::{Bank, Drawer, Safe};
+
                 let amount = minor(*amount);
-                let (sum, into) = match movement {
-                    CashMovement::Drop => (&mut self.moved.drops, -amount),
-                    CashMovement::PayIn => (&mut self.moved.paid_in, amount),
-                    CashMovement::PayOut => (&mut self.moved.paid_out, -amount),
+                let (sum, into) = match (from, to) {
+                    (Drawer, Safe | Bank) => (&mut self.moved.drops, -amount),
+                    (Safe | Bank, Drawer) => (&mut self.moved.loans, amount),
+                    (_, Drawer) => (&mut self.moved.paid_in, amount),
+                    (Drawer, _) => (&mut self.moved.paid_out, -amount),
+                    _ => return,
                 };
                 *sum += amount;
                 self.put_into_drawer(into);
@@ -273,8 +278,9 @@ impl CashFlows {
         let found = CashMovements {
             floats: all.floats.amount.into(),
             drops: all.drops.amount.into(),
+            loans: all.loans.amount.into(),
             paid_in: all.paid_in.amount.into(),
-            paid_out: all.paid_out.amount.into(),
+            paid_out: (all.paid_out.amount + all.tips_paid.amount).into(),
             over_short: all.over_short.amount.into(),
             prepaid: all.prepaid.into(),
             refunded_prepayments: all

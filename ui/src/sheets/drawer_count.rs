@@ -292,12 +292,12 @@ fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
 
     let float =
         SheetField::amount(FLOAT, text("start-of-day-title")).hint(text("drawer-count-float-hint"));
-    let is_first_drawer = is_unconfirmed(model) && model.cash_that_stayed().is_none();
+    let needs_float = is_unconfirmed(model) && model.cash_that_stayed().is_none();
     let stays =
         SheetField::amount(STAYS, text("drawer-count-stays")).hint(text("drawer-count-stays-hint"));
 
     page.subtitle(text("drawer-count-final"))
-        .blocks(is_first_drawer.then_some(float))
+        .blocks(needs_float.then_some(float))
         .block(stays)
         .block(table.rows(rows).when_empty("drawer-count-empty"))
         .back(EDIT)

@@ -1,9 +1,10 @@
-//! The short forms for paying cash in and out, confirming the date, continuing without a register, and
+//! The short forms for moving cash, confirming the date, continuing without a register, and
 //! returning an item without a receipt.
 
+use model::CashPlace::{self, Bank, Drawer, Expense, Income, Safe, Tips};
 use model::{Command, DrawerCommand, ReturnCommand, SessionCommand};
 
-use super::form::{FormSheet, REASON, SUBMIT, Submission, amount_label, reason, reason_field};
+use super::form::{FormSheet, REASON, SUBMIT, Submission, amount_label, reason_field};
 use super::item_search::{self, ItemSearchSheet};
 use crate::sheet::{
     FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
@@ -11,43 +12,74 @@ use crate::sheet::{
 use crate::state::Model;
 use crate::update::returns;
 
-const MONEY_REASONS: &[&str] = &[
-    "reason-making-change",
-    "reason-bill",
-    "reason-store-purchase",
-    "reason-other",
+/// The message id of a reason, and the source and the destination of its cash.
+type CashReason = (&'static str, CashPlace, CashPlace);
+
+const PAY_IN_REASONS: &[CashReason] = &[
+    ("reason-from-safe", Safe, Drawer),
+    ("reason-from-bank", Bank, Drawer),
+    ("reason-other-income", Income, Drawer),
+];
+const PAY_OUT_REASONS: &[CashReason] = &[
+    ("reason-bill", Drawer, Expense),
+    ("reason-store-purchase", Drawer, Expense),
+    ("reason-tips", Drawer, Tips),
+    ("reason-bank-deposit", Drawer, Bank),
+    ("reason-other-expense", Drawer, Expense),
+];
+/// A count leaves the cash where it is.
+const SAFE_REASONS: &[CashReason] = &[
+    ("reason-bank-deposit", Safe, Bank),
+    ("reason-count-safe", Safe, Safe),
+    ("reason-from-bank", Bank, Safe),
+    ("reason-tips", Safe, Tips),
+    ("reason-other-expense", Safe, Expense),
+    ("reason-other-income", Income, Safe),
 ];
 
 pub(crate) fn pay_in_form(model: &Model) -> FormSheet {
-    cash_form(model, "action-pay-in", |amount, reason| {
-        DrawerCommand::PayIn { amount, reason }
-    })
+    cash_form(model, "action-pay-in", PAY_IN_REASONS)
 }
 
 pub(crate) fn pay_out_form(model: &Model) -> FormSheet {
-    cash_form(model, "action-pay-out", |amount, reason| {
-        DrawerCommand::PayOut { amount, reason }
-    })
+    cash_form(model, "action-pay-out", PAY_OUT_REASONS)
 }
 
-fn cash_form(
-    model: &Model,
-    title_id: &'static str,
-    command: fn(String, String) -> DrawerCommand,
-) -> FormSheet {
+pub(crate) fn safe_form(model: &Model) -> FormSheet {
+    cash_form(model, "action-safe", SAFE_REASONS)
+}
+
+fn cash_form(model: &Model, title_id: &'static str, reasons: &'static [CashReason]) -> FormSheet {
     let build = move |model: &Model, values: &FieldValues| {
-        let amount = values.amount("amount", model).unwrap_or_default();
-        let reason = reason(model, values, MONEY_REASONS);
-        let reason = match values.optional("note") {
-            Some(note) => format!("{reason}: {note}"),
-            None => reason,
+        let Some(&(id, from, to)) = reasons.iter().find(|it| it.0 == values.text(REASON)) else {
+            return Submission::Invalid(REASON, "sheet-value-required");
         };
-        Submission::Command(Command::Drawer(command(amount, reason)))
+
+        let amount = values.amount("amount", model).unwrap_or_default();
+        let reason = match values.optional("note") {
+            Some(note) => format!("{}: {note}", model.localize(id)),
+            None => model.localize(id).to_owned(),
+        };
+        Submission::Command(Command::Drawer(match (from, to) {
+            (Safe, Safe) => DrawerCommand::CountSafe { amount },
+            (Income, Drawer) => DrawerCommand::PayIn { amount, reason },
+            (Drawer, Expense) => DrawerCommand::PayOut { amount, reason },
+            _ => DrawerCommand::MoveCash {
+                from,
+                to,
+                amount,
+                reason,
+            },
+        }))
     };
+
     let amount = SheetField::amount("amount", model.localize("prompt-amount")).required();
     FormSheet::new(model, title_id, title_id, build)
         .block(amount)
-        .block(reason_field(model, MONEY_REASONS))
+        .block(reason_field(
+            model,
+            &Vec::from_iter(reasons.iter().map(|it| it.0)),
+        ))
         .block(model.text_field("note", "exceptions-note").without_scans())
         .commits(amount_label(model.localize(title_id), "amount"))
 }

@@ -135,10 +135,7 @@ impl ReportTables<'_> {
         let (difference, difference_tone) =
             self.over_short(Money::from_minor(cash.over_short(), self.currency));
 
-        let deposit = Figure::new(
-            self.printed(printout::BANK_DEPOSIT),
-            self.money(cash.deposit),
-        );
+        let removed = Figure::new(self.printed(printout::TO_SAFE), self.money(cash.removed));
         let last_count = self
             .model
             .register()
@@ -157,7 +154,7 @@ impl ReportTables<'_> {
                 Figure::new(counted, self.money(cash.counted)),
                 Figure::new(over_short, difference).tone(difference_tone),
             ]),
-            PageBlock::Figures(Vec::from_iter(stays.into_iter().chain([deposit]))),
+            PageBlock::Figures(Vec::from_iter(stays.into_iter().chain([removed]))),
         ];
 
         if !rows.is_empty() {

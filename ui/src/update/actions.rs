@@ -119,6 +119,7 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::AddItem | Action::EditItem => items::open_editor(model, action),
         Action::Items => open_with_access(model, action, ItemsSheet::default()),
         Action::Stock => open_with_access(model, action, StockSheet::default()),
+        Action::Safe => open_with_access(model, action, register_forms::safe_form(model)),
         // The lane asks for an approval of a custom amount, once the amount is known.
         Action::CustomAmount => items::sell_custom_amount(model),
         Action::ExplainPrice => {

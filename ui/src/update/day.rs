@@ -23,13 +23,14 @@ pub(crate) fn offers_start_of_day(model: &Model) -> bool {
     };
     let is_new_shift = cashier.since.unix_ms > count.at.unix_ms
         || view.now.business_day() > count.at.business_day();
-    is_new_shift && !count.stays.is_zero()
+    is_new_shift && (!count.stays.is_zero() || register.float_minor > 0)
 }
 
 impl Model {
-    /// Returns the cash that stayed at the last count, unless this is the register's first drawer.
+    /// Returns the cash that stayed at the last count, if any did.
     pub(crate) fn cash_that_stayed(&self) -> Option<money::Money> {
-        Some(self.register()?.last_count.as_ref()?.stays)
+        let stays = self.register()?.last_count.as_ref()?.stays;
+        (!stays.is_zero()).then_some(stays)
     }
 }
 

@@ -341,6 +341,30 @@ fn announce_event(model: &mut Model, event: &Event) {
         Event::Drawer(DrawerEvent::CashMoved { amount, .. }) => {
             model.show_info(&t!(model, "notice-cash-moved", amount = amount), "");
         }
+        Event::Drawer(DrawerEvent::SafeCounted {
+            counted, expected, ..
+        }) => {
+            let detail = match expected.map(|expected| (expected, *counted - expected)) {
+                None => model.localize("notice-safe-opened").to_owned(),
+                Some((_, over)) if over.is_zero() => {
+                    model.localize("notice-safe-balanced").to_owned()
+                }
+                Some((expected, over)) if over.is_negative() => t!(
+                    model,
+                    "notice-safe-short",
+                    expected = expected,
+                    amount = -over
+                ),
+                Some((expected, over)) => t!(
+                    model,
+                    "notice-safe-over",
+                    expected = expected,
+                    amount = over
+                ),
+            };
+            let message = t!(model, "notice-safe-counted", amount = counted);
+            model.notify(NoticeKind::Info, &message, &detail);
+        }
         Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
             model.show_info(&t!(model, "notice-starting-cash", amount = float), "");
         }

@@ -134,10 +134,12 @@ pub(super) fn ask_for(model: &mut Model, action: Action) {
             CartCommand::VoidCart { reason }
         }),
         Action::OpenDrawer => {
-            one_field(title, amount("prompt-starting-cash").required(), |float| {
-                DrawerCommand::OpenDrawer { float }
-            })
-            .commits(amount_label(title, ANSWER))
+            let mut field = amount("prompt-starting-cash").required();
+            if let Some(stayed) = model.cash_that_stayed() {
+                field = field.hint(&t!(model, "prompt-starting-cash-hint", amount = stayed));
+            }
+            one_field(title, field, |float| DrawerCommand::OpenDrawer { float })
+                .commits(amount_label(title, ANSWER))
         }
         Action::AssignDrawer => {
             let field = SheetField::digits(ANSWER, model.localize("prompt-cashier"));

@@ -10,7 +10,7 @@ pub const DEFAULT_ACCOUNTS: [(&str, &str, &str); 37] = [
     ("cash", "1000", "Cash in Drawers"),
     ("change-fund", "1010", "Change Fund"),
     ("safe", "1020", "Cash in Safe"),
-    ("undeposited", "1030", "Undeposited Cash"),
+    ("bank", "1030", "Bank Cash Clearing"),
     ("foreign-cash", "1040", "Foreign Cash"),
     ("checks", "1050", "Undeposited Checks"),
     ("taken-over", "1090", "Register Clearing"),

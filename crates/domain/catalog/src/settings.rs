@@ -807,6 +807,8 @@ pub enum Permission {
     CountDrawer,
     /// Count a drawer again, or enter a register's first float after it has taken cash.
     CorrectDrawer,
+    /// Count the safe, and move cash between it and anything but a drawer.
+    ManageSafe,
     /// View an X report.
     ReportX,
     /// Create or view a Z report.
@@ -898,6 +900,7 @@ impl Permission {
             Permission::CloseDay
             | Permission::CloseStore
             | Permission::CorrectDrawer
+            | Permission::ManageSafe
             | Permission::SetClock
             | Permission::AcceptRisk
             | Permission::ExceedLimit

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::topics::by_topic;
 use crate::{
-    CartId, DocumentKind, EnteredStockLine, ExpectedSale, PaymentMethod, Refusal, RefusedScan,
-    StockOperation, StockTransferAction, TenderKind,
+    CartId, CashPlace, DocumentKind, EnteredStockLine, ExpectedSale, PaymentMethod, Refusal,
+    RefusedScan, StockOperation, StockTransferAction, TenderKind,
 };
 
 /// A PIN or a badge code. With a badge, the employee number may be empty. Never displayed, logged or
@@ -388,8 +388,8 @@ by_topic! {
                 #[serde(default)]
                 day: Option<String>,
             },
-            /// Confirms the drawer's float and assigns the drawer to the cashier who is signed in. A difference from
-            /// the cash that stayed at the last count is over or short.
+            /// Confirms the drawer's float and assigns the drawer to the cashier who is signed in. Any more than
+            /// stayed at the last count comes from the safe. Any less is short.
             OpenDrawer { float: String },
             AssignDrawer { employee: EmployeeId },
             /// Opens the drawer without a sale.
@@ -401,16 +401,31 @@ by_topic! {
                 #[serde(default)]
                 kind: Option<String>,
             },
+            /// Is short for `move-cash` from `income` to `drawer`.
             PayIn { amount: String, reason: String },
+            /// Is short for `move-cash` from `drawer` to `expense`.
             PayOut { amount: String, reason: String },
+            /// Moves cash between two places, of which at least one is the drawer or the safe. An expense or income needs
+            /// a reason. To correct a movement, enter its reverse.
+            MoveCash {
+                from: CashPlace,
+                to: CashPlace,
+                amount: String,
+                #[serde(default)]
+                reason: String,
+            },
+            /// Records the cash that was found in the safe. The difference is over or short, except on the day of the
+            /// first count, which sets the opening balance.
+            CountSafe { amount: String },
             /// Corrects the payment type of a finished sale, at the lane that made it. Requires a manager. `from` and `to`
             /// are `cash`, `standalone-card` or `custom:NAME`.
             CorrectTender { receipt: String, from: TenderKind, to: TenderKind, reason: String },
             /// Records a blind count and closes the drawer. Anything that is not listed counts as zero. A manager can
-            /// repeat it until the day is closed.
+            /// repeat it until this lane closes its day or is used again.
             CountDrawer {
                 counted: Vec<CountedCash>,
-                /// The cash that stays in the drawer. It defaults to the float, and is at most the counted amount.
+                /// The cash that stays in the drawer. It defaults to the float, and is at most the counted amount. The
+                /// rest goes to the safe.
                 #[serde(default)]
                 stays: Option<String>,
             },
@@ -540,6 +555,7 @@ impl Command {
             | Command::Drawer(
                 DrawerCommand::NoSale { reason }
                 | DrawerCommand::PayIn { reason, .. }
+                | DrawerCommand::MoveCash { reason, .. }
                 | DrawerCommand::CorrectTender { reason, .. }
                 | DrawerCommand::PayOut { reason, .. },
             )

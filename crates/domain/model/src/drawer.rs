@@ -1,7 +1,7 @@
 //! The cash drawer: its expected contents, and the result of counting it.
 //!
-//! A count divides the cash into the part that stays for the next drawer and the bank deposit. Every difference
-//! from the expected contents is posted as over or short.
+//! A count divides the cash into the part that stays for the next drawer and the part that goes to the safe. Every
+//! difference from the expected contents is posted as over or short.
 
 use std::collections::BTreeMap;
 
@@ -25,10 +25,11 @@ pub struct Drawer {
 pub struct DrawerContents {
     /// The business day on which the drawer was first used.
     pub since: Option<BusinessDay>,
+    /// The latest business day on which it was used.
+    pub until: Option<BusinessDay>,
     /// The expected cash; negative if more went out than came in.
     pub cash_minor: i64,
-    /// The cash that was moved to the safe.
-    pub dropped_minor: i64,
+
     /// The expected amounts of everything other than local cash.
     pub others: BTreeMap<DrawerKey, i64>,
 }
@@ -68,25 +69,22 @@ pub struct ClosingCount {
     pub expected: Money,
     pub others: BTreeMap<DrawerKey, DrawerCount>,
     pub stays: Money,
-    pub dropped: Money,
+
     pub day: BusinessDay,
     pub at: LocalTime,
 }
 
 impl ClosingCount {
-    /// Returns the cash that goes to the bank: everything counted or dropped, except what stays.
-    pub fn deposit_minor(&self) -> i64 {
-        self.sum_postings(|posting| posting.to == Account::Undeposited)
+    /// Returns the counted cash that goes to the safe.
+    pub fn removed_minor(&self) -> i64 {
+        self.counted.minor().saturating_sub(self.stays.minor())
     }
 
     /// Returns the value by which the drawer was over (positive) or short, over all kinds of money.
     pub fn over_minor(&self) -> i64 {
-        self.sum_postings(|posting| posting.from == Account::OverShort)
-    }
-
-    fn sum_postings(&self, selects: fn(&Posting) -> bool) -> i64 {
-        let selected = self.postings().into_iter().filter(selects);
-        selected.fold(0, |sum, posting| sum.saturating_add(posting.amount))
+        let postings = self.postings().into_iter();
+        let differences = postings.filter(|posting| posting.from == Account::OverShort);
+        differences.fold(0, |sum, posting| sum.saturating_add(posting.amount))
     }
 
     /// Reports count drawers by their postings, so a cash difference of zero is posted, too.
@@ -99,12 +97,10 @@ impl ClosingCount {
             self.stays.minor()
         };
         let removed = counted.saturating_sub(stays);
-        let dropped = failpoints::instead("drop-missing-from-deposit", 0, self.dropped.minor());
 
         let mut all = vec![
             Posting::new(Account::Cash, Account::ChangeFund, stays),
-            Posting::new(Account::Cash, Account::Undeposited, removed),
-            Posting::new(Account::Safe, Account::Undeposited, dropped),
+            Posting::new(Account::Cash, Account::Safe, removed),
         ];
         for (key, count) in &self.others {
             let (_, asset) = key.item_kind();
@@ -132,7 +128,6 @@ impl DrawerEvent {
             expected,
             others,
             stays,
-            dropped,
             day,
             at,
             ..
@@ -145,7 +140,7 @@ impl DrawerEvent {
             expected: *expected,
             others: others.clone(),
             stays: *stays,
-            dropped: *dropped,
+
             day: *day,
             at: *at,
         })

@@ -16,11 +16,11 @@ use serde::{Deserialize, Serialize};
 use crate::topics::by_topic;
 use crate::{
     BearerCode, BusinessDay, CardOutcome, CardRequest, CardResponse, CardWriteOff, Cart,
-    CartDiscount, CartId, ClosedBooks, ClosingCount, CustomerConcern, CustomerSnapshot, Demand,
-    DrawerCount, DrawerKey, KeptPrices, KitTax, LocalTime, LockReason, OfflineCardPayment,
+    CartDiscount, CartId, CashPlace, ClosedBooks, ClosingCount, CustomerConcern, CustomerSnapshot,
+    Demand, DrawerCount, DrawerKey, KeptPrices, KitTax, LocalTime, LockReason, OfflineCardPayment,
     OpeningBalance, PostVoid, PresentedCoupon, Receipt, RefusedScan, Reservation, ReturnOrigin,
-    Risk, SaleSite, Share, ShelfCount, StockBooking, StockMovement, StockOperation, StockTransfer,
-    TakeoverSource, Tally, Tender, TenderKind, is_default,
+    Risk, SafeAdjustment, SaleSite, Share, ShelfCount, StockBooking, StockMovement, StockOperation,
+    StockTransfer, TakeoverSource, Tally, Tender, TenderKind, is_default,
 };
 
 /// A line's tax category, as it was when the item was scanned.
@@ -503,7 +503,8 @@ by_topic! {
             },
             DrawerOpened {
                 float: Money,
-                /// The cash that stayed at the last count, unless this is the lane's first drawer.
+                /// The cash that stayed at the last count, unless this is the lane's first drawer. A larger float came
+                /// from the safe, and a smaller one is short.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 expected: Option<Money>,
                 day: BusinessDay,
@@ -512,8 +513,10 @@ by_topic! {
             },
             DrawerAssigned { employee: EmployeeId, by: EmployeeId, at: LocalTime },
             NoSale { reason: String, by: EmployeeId, at: LocalTime },
+            /// Cash moved without a sale. At least one end is the drawer or the safe.
             CashMoved {
-                movement: CashMovement,
+                from: CashPlace,
+                to: CashPlace,
                 /// Always positive.
                 amount: Money,
                 reason: String,
@@ -521,6 +524,19 @@ by_topic! {
                 by: EmployeeId,
                 at: LocalTime,
             },
+            /// The store's safe was counted. The difference follows as `safe-adjusted`, because this lane may not know of
+            /// all movements yet.
+            SafeCounted {
+                counted: Money,
+                /// The balance as far as this lane knew, unless the safe had never been counted.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                expected: Option<Money>,
+                day: BusinessDay,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// The store's leader posted what the safe's counts of one day have found, or a correction of that.
+            SafeAdjusted { adjustment: SafeAdjustment, currency: Currency, at: LocalTime },
             /// Foreign cash, checks or vouchers were moved to the safe.
             TenderDropped {
                 kind: DrawerKey,
@@ -562,10 +578,8 @@ by_topic! {
                 /// currency code for foreign cash.
                 #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
                 others: BTreeMap<DrawerKey, DrawerCount>,
-                /// The part of the counted cash that stays for the next drawer.
+                /// The part of the counted cash that stays for the next drawer. The rest goes to the safe.
                 stays: Money,
-                /// The cash that this drawer dropped into the safe.
-                dropped: Money,
                 /// The count that this recount reverses.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 replaces: Option<Box<ClosingCount>>,
@@ -732,16 +746,6 @@ pub enum LaneDayStatus {
     /// The lane is unreachable, so its latest sales may be missing.
     Missing,
 }
-/// Cash that enters or leaves a drawer without a sale.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum CashMovement {
-    /// Cash moved to the safe.
-    Drop,
-    PayIn,
-    PayOut,
-}
-
 impl Event {
     /// Returns the receipt, if this event completes a sale outside training mode.
     pub fn receipt(&self) -> Option<&Receipt> {
@@ -766,11 +770,10 @@ impl Event {
                 (receipt.tenders.iter()).any(|tender| tender.cash_back().is_some())
             }
             Event::Cart(CartEvent::Tendered { tender, .. }) => tender.is_in_drawer(),
-            Event::Drawer(
-                DrawerEvent::NoSale { .. }
-                | DrawerEvent::CashMoved { .. }
-                | DrawerEvent::DrawerOpened { .. },
-            )
+            Event::Drawer(DrawerEvent::CashMoved { from, to, .. }) => {
+                [*from, *to].contains(&CashPlace::Drawer)
+            }
+            Event::Drawer(DrawerEvent::NoSale { .. } | DrawerEvent::DrawerOpened { .. })
             | Event::Cart(CartEvent::TenderVoided { .. } | CartEvent::TendersCanceled { .. }) => {
                 true
             }

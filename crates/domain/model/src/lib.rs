@@ -10,6 +10,7 @@ mod bearer_code;
 mod books;
 mod card;
 mod card_result;
+mod cash;
 mod command;
 pub mod commands;
 mod customer;
@@ -64,6 +65,7 @@ pub use card::{
     CardTransaction, OfflineCardPayment, PendingCardRequest,
 };
 pub use card_result::{CardOutcome, CardResult, CardWriteOff, OfflineExposure};
+pub use cash::{CashPlace, SafeAdjustment};
 pub use catalog::pricing::{
     Explanation, Hint, PriorRedemptions, PromotionId, PromotionVerdict, Shortfall,
 };
@@ -77,9 +79,9 @@ pub use customer::{
 };
 pub use drawer::{ClosingCount, Drawer, DrawerContents, DrawerCount};
 pub use event::{
-    CardEvent, CartEvent, CashMovement, CustomerEvent, DrawerEvent, Event, LaneAtClose,
-    LaneDayStatus, Line, LineData, LineDetail, LineTax, OverrideReason, SaleEvent, SessionEvent,
-    StockEvent, TrainingEvent,
+    CardEvent, CartEvent, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus, Line,
+    LineData, LineDetail, LineTax, OverrideReason, SaleEvent, SessionEvent, StockEvent,
+    TrainingEvent,
 };
 pub use figures::Figures;
 pub use funding::{

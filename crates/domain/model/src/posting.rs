@@ -66,12 +66,11 @@ pub enum Account {
     Ebt,
     /// A tender that the store defines, by its kind.
     CustomTender(String),
-    /// The source of the floats. The cash that stays in a counted drawer returns to it.
+    /// The cash that stays in counted drawers, until they are opened again.
     ChangeFund,
-    /// Cash that was dropped, until its drawer is counted.
     Safe,
-    /// The bank deposits of counted drawers.
-    Undeposited,
+    /// Cash that was taken to the bank, less cash that was fetched from it.
+    Bank,
     /// Payments that are in the drawer of a lane whose sale was taken over, until that lane reports them.
     TakenOver,
     /// The amount that a customer owes on account.
@@ -188,7 +187,7 @@ impl AccountClass {
             | C::CustomTender
             | C::ChangeFund
             | C::Safe
-            | C::Undeposited
+            | C::Bank
             | C::TakenOver
             | C::Receivable
             | C::OtherStore

@@ -39,11 +39,9 @@ impl Tally {
             (Account::Tips, _) => add(&mut self.tips),
             (Account::Surcharges, _) => add(&mut self.surcharges),
             (Account::Cash, Account::CardClearing(_)) => add(&mut self.cash_back),
-            (Account::ChangeFund, _) => add(&mut self.floats),
-            (Account::PaidIn, _) => add(&mut self.paid_in),
+
             (Account::OverShort, _) => add(&mut self.over_short),
-            (_, Account::PaidOut) => add(&mut self.paid_out),
-            (_, Account::Safe) => add(&mut self.drops),
+
             (_, Account::WriteOffs) => add(&mut self.unpaid_cards),
             _ => {}
         }

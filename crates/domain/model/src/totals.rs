@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::accumulate::{Accumulate, accumulate_fields};
 use crate::{
-    CartEvent, ClosingCount, DrawerEvent, DrawerKey, Event, Figures, Receipt, SaleEvent,
+    CartEvent, CashPlace, ClosingCount, DrawerEvent, DrawerKey, Event, Figures, Receipt, SaleEvent,
     SessionEvent, TenderKind, is_default,
 };
 
@@ -40,13 +40,13 @@ pub struct DrawerCountTotals {
     /// The amount moved to the safe before counting. Local cash is tracked in [`Tally::drops`] instead.
     #[serde(skip_serializing_if = "is_default")]
     pub dropped: i64,
-    /// The local cash that goes to the bank.
+    /// The counted local cash that went to the safe.
     #[serde(skip_serializing_if = "is_default")]
-    pub deposit: i64,
+    pub removed: i64,
 }
 
 accumulate_fields! {
-    DrawerCountTotals::merge: counts, expected, counted, dropped, deposit
+    DrawerCountTotals::merge: counts, expected, counted, dropped, removed
 }
 
 impl DrawerCountTotals {
@@ -115,9 +115,19 @@ pub struct Tally {
     #[serde(skip_serializing_if = "is_default")]
     pub bottle_returns: Sum,
     pub floats: Sum,
+    /// Cash that came into a drawer from the safe or the bank, apart from floats.
+    #[serde(skip_serializing_if = "is_default")]
+    pub loans: Sum,
+    /// Cash that left a drawer for the safe or the bank, before it was counted.
     pub drops: Sum,
     pub paid_in: Sum,
     pub paid_out: Sum,
+    /// Tips that were paid to the staff from a drawer.
+    #[serde(skip_serializing_if = "is_default")]
+    pub tips_paid: Sum,
+    /// The cash that stayed in each lane's drawer at its last count, unless that drawer has been opened again.
+    #[serde(skip_serializing_if = "is_default")]
+    pub cash_stays: i64,
     /// The change in the amount owed to customers for sales that are not complete: the payments on sales that
     /// were suspended here, minus those on sales that were resumed here.
     #[serde(skip_serializing_if = "is_default")]
@@ -158,8 +168,8 @@ accumulate_fields! {
     Tally::merge: receipts, sales, tenders, departments, taxes, taxable, exempt, tax_parts,
     taxable_parts, promotions, hours, cashiers, voided_sales, voided_lines, price_overrides,
     tax_overrides, suspended, resumed, approvals, no_sales, drawer_openings, canceled_payments,
-    refunded_prepayments, bottle_returns, floats, drops, paid_in, paid_out, prepaid, cash_counted_earlier, over_short,
-    counts, tips, surcharges, cash_back, unpaid_cards, returned_lines, voided_receipts, gift_cards,
+    refunded_prepayments, bottle_returns, floats, loans, drops, paid_in, paid_out, tips_paid, cash_stays, prepaid,
+    cash_counted_earlier, over_short, counts, tips, surcharges, cash_back, unpaid_cards, returned_lines, voided_receipts, gift_cards,
     accounts_paid
 }
 
@@ -182,8 +192,11 @@ impl Tally {
 
     /// Adds an event. Events that do not affect reports are ignored.
     pub fn add(&mut self, event: &Event) {
-        // Opening balances belong in the books, but are not part of a register's takings.
-        if matches!(event, Event::Drawer(DrawerEvent::BalancesOpened { .. })) {
+        // These belong in the books, but are not part of a register's takings.
+        if matches!(
+            event,
+            Event::Drawer(DrawerEvent::BalancesOpened { .. } | DrawerEvent::SafeAdjusted { .. })
+        ) {
             return;
         }
         let is_new = !matches!(event, Event::Sale(SaleEvent::Resumed { .. }));
@@ -213,6 +226,13 @@ impl Tally {
     fn add_drawer_event(&mut self, event: &DrawerEvent) {
         match event {
             DrawerEvent::NoSale { .. } => self.no_sales += 1,
+            DrawerEvent::DrawerOpened { float, .. } => {
+                self.floats.add(float.minor());
+                self.cash_stays = 0;
+            }
+            DrawerEvent::CashMoved {
+                from, to, amount, ..
+            } => self.add_cash_movement(*from, *to, amount.minor()),
             DrawerEvent::TenderCorrected {
                 correction,
                 was_counted: true,
@@ -238,7 +258,10 @@ impl Tally {
                 let sum = self.counts.entry(kind.clone()).or_default();
                 sum.dropped.accumulate(&amount.minor());
             }
-            DrawerEvent::DrawerCounted { replaces, .. } => {
+            DrawerEvent::DrawerCounted {
+                replaces, stays, ..
+            } => {
+                self.cash_stays = stays.minor();
                 if let Some(count) = event.closing_count() {
                     self.add_drawer_count(&count, 1);
                 }
@@ -246,6 +269,20 @@ impl Tally {
                     self.add_drawer_count(replaced, -1);
                 }
             }
+            _ => {}
+        }
+    }
+
+    fn add_cash_movement(&mut self, from: CashPlace, to: CashPlace, minor: i64) {
+        use CashPlace::{Drawer, Tips};
+
+        match (from, to) {
+            (Drawer, Tips) => self.tips_paid.add(minor),
+            (Tips, Drawer) => self.tips_paid.add(minor.saturating_neg()),
+            (Drawer, _) if to.is_asset() => self.drops.add(minor),
+            (Drawer, _) => self.paid_out.add(minor),
+            (_, Drawer) if from.is_asset() => self.loans.add(minor),
+            (_, Drawer) => self.paid_in.add(minor),
             _ => {}
         }
     }
@@ -269,14 +306,14 @@ impl Tally {
 
     /// Adds a count if `sign` is 1, and takes its amounts back if it is -1.
     pub fn add_drawer_count(&mut self, count: &ClosingCount, sign: i64) {
-        let mut add = |key: &DrawerKey, counted: i64, expected: i64, deposit: i64| {
+        let mut add = |key: &DrawerKey, counted: i64, expected: i64, removed: i64| {
             let totals = self.counts.entry(key.clone()).or_default();
             totals.merge(&DrawerCountTotals {
                 counts: u64::from(sign > 0),
                 expected: expected.saturating_mul(sign),
                 counted: counted.saturating_mul(sign),
                 dropped: 0,
-                deposit: deposit.saturating_mul(sign),
+                removed: removed.saturating_mul(sign),
             });
         };
 
@@ -285,7 +322,7 @@ impl Tally {
             &DrawerKey::Cash(currency),
             count.counted.minor(),
             count.expected.minor(),
-            count.deposit_minor(),
+            count.removed_minor(),
         );
         for (kind, pile) in &count.others {
             add(kind, pile.counted.minor(), pile.expected.minor(), 0);
@@ -312,12 +349,19 @@ impl Tally {
         }
     }
 
-    /// Returns the expected cash in the drawer: floats, cash tenders and pay-ins, minus drops, payouts and
-    /// cash back.
+    /// Returns the expected cash in the drawer: floats, loans, cash tenders and pay-ins, minus drops, payouts,
+    /// paid tips and cash back.
     pub fn expected_cash_minor(&self) -> i64 {
         let taken = self.tenders.get(&TenderKind::Cash).copied();
-        let added = [self.floats, taken.unwrap_or_default(), self.paid_in].map(|sum| sum.amount);
-        let removed = [self.drops, self.paid_out, self.cash_back].map(|sum| sum.amount);
+        let added = [
+            self.floats,
+            self.loans,
+            taken.unwrap_or_default(),
+            self.paid_in,
+        ]
+        .map(|sum| sum.amount);
+        let removed =
+            [self.drops, self.paid_out, self.tips_paid, self.cash_back].map(|sum| sum.amount);
         let added = added.into_iter().fold(
             self.cash_counted_earlier.saturating_neg(),
             i64::saturating_add,

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use catalog::{EmployeeId, Permission};
 use model::{
-    Approver, CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand,
-    Event, ItemCommand, LockReason, PricingCommand, Refusal, Register, ReturnCommand, SaleEvent,
+    Approver, CartCommand, CartEvent, CartPhase, CashPlace, Cashier, Command, DrawerCommand, Event,
+    ItemCommand, LockReason, PricingCommand, Refusal, Register, ReturnCommand, SaleEvent,
     SessionCommand, SessionEvent, StockCommand, TenderCommand, TenderKind, Training,
 };
 
@@ -514,11 +514,18 @@ impl Decider<'_> {
             DrawerCommand::NoSale { reason } => self.no_sale(reason),
             DrawerCommand::CashDrop { amount, kind } => self.drop_to_safe(amount, kind.as_deref()),
             DrawerCommand::PayIn { amount, reason } => {
-                self.move_cash(CashMovement::PayIn, amount, reason)
+                self.move_cash(CashPlace::Income, CashPlace::Drawer, amount, reason)
             }
             DrawerCommand::PayOut { amount, reason } => {
-                self.move_cash(CashMovement::PayOut, amount, reason)
+                self.move_cash(CashPlace::Drawer, CashPlace::Expense, amount, reason)
             }
+            DrawerCommand::MoveCash {
+                from,
+                to,
+                amount,
+                reason,
+            } => self.move_cash(*from, *to, amount, reason),
+            DrawerCommand::CountSafe { amount } => self.count_safe(amount),
             DrawerCommand::CountDrawer { counted, stays } => {
                 self.count_drawer(counted, stays.as_deref())
             }

@@ -182,6 +182,7 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
         DrawerEvent::DayClosed { .. } => {
             register.day = None;
             register.contents.since = None;
+            register.contents.until = None;
             register.may_recount = false;
         }
         DrawerEvent::DrawerOpened { float, by, at, .. } => {
@@ -213,9 +214,11 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
             register.first_sale_day = None;
             register.cards.is_offline = false;
         }
+        DrawerEvent::StoreClosed { .. } => register.may_recount = false,
         DrawerEvent::NoSale { .. }
         | DrawerEvent::BalancesOpened { .. }
-        | DrawerEvent::StoreClosed { .. }
+        | DrawerEvent::SafeCounted { .. }
+        | DrawerEvent::SafeAdjusted { .. }
         | DrawerEvent::CashMoved { .. }
         | DrawerEvent::PrepaymentRefunded { .. }
         | DrawerEvent::TenderDropped { .. } => {}
@@ -277,7 +280,7 @@ fn update_totals(register: &mut Register, event: &Event) {
     for (account, debit) in dated.postings.iter().flat_map(Posting::debits) {
         let held = match account {
             Account::Cash => &mut contents.cash_minor,
-            Account::Safe => &mut contents.dropped_minor,
+
             Account::DrawerItems(key) => contents.others.entry(key.clone()).or_default(),
             _ => continue,
         };
@@ -287,7 +290,8 @@ fn update_totals(register: &mut Register, event: &Event) {
 
     if is_changed || event.receipt().is_some() {
         contents.since.get_or_insert(dated.day);
-        // Even a card sale starts a new drawer. Otherwise, its count would reverse the previous deposit.
+        contents.until = contents.until.max(Some(dated.day));
+        // Even a card sale starts a new drawer. Otherwise, its count would replace the previous one.
         register.may_recount = false;
     }
 }

@@ -92,6 +92,11 @@ pub trait StoreQueries {
         OfflineExposure::default()
     }
 
+    /// Returns the cash in the store's safe in minor units, or `None` if it has never been counted.
+    fn safe_minor(&self) -> Option<i64> {
+        None
+    }
+
     /// Returns the suspended sale with this ticket, unless it was resumed.
     fn suspended_sale(&self, _ticket: &str) -> Option<Cart> {
         None

@@ -176,8 +176,14 @@ impl ReportWriter<'_> {
     fn write_drawer(&mut self, tally: &Tally) {
         self.write_section_title(printout::DRAWER);
         self.write_sum(printout::FLOATS, tally.floats);
+        if tally.loans.count > 0 {
+            self.write_sum(printout::LOANS, tally.loans);
+        }
         self.write_sum(printout::PAID_IN, tally.paid_in);
         self.write_sum(printout::PAID_OUT, tally.paid_out);
+        if tally.tips_paid.count > 0 {
+            self.write_sum(printout::TIPS_PAID, tally.tips_paid);
+        }
         self.write_sum(printout::DROPS, tally.drops);
         self.write_sum(printout::OVER_SHORT, tally.over_short);
         self.write_amount(
@@ -189,6 +195,7 @@ impl ReportWriter<'_> {
             for (of, sum) in &tally.counts {
                 self.write_drawer_count(of, sum);
             }
+            self.write_amount(printout::CASH_STAYS.localize(self.locale), tally.cash_stays);
         }
     }
 
@@ -286,8 +293,8 @@ impl ReportWriter<'_> {
             &printout::TenderOverShort { tender }.localize(locale),
             sum.over_short(),
         );
-        if sum.deposit != 0 {
-            write(printout::BANK_DEPOSIT.localize(locale), sum.deposit);
+        if sum.removed != 0 {
+            write(printout::TO_SAFE.localize(locale), sum.removed);
         }
         if sum.dropped != 0 {
             write(

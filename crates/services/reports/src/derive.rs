@@ -13,8 +13,8 @@ use catalog::EmployeeId;
 use itertools::Itertools;
 use ledger::{AuditAction, CountedReceipts, EntryBody, Fact, LaneDayRecord, RecordChange};
 use model::{
-    CartEvent, CashMovement, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus,
-    LocalTime, SaleEvent, SessionEvent, Tally,
+    CartEvent, CashPlace, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus, LocalTime,
+    SaleEvent, SessionEvent, Tally,
 };
 pub(crate) use receipts::{Tag, receipt_groups};
 use serde::{Deserialize, Serialize};
@@ -267,16 +267,18 @@ impl Derived {
                 self.note(&approved, "no-sale", reason);
             }
             DrawerEvent::CashMoved {
-                movement,
+                from,
+                to,
                 amount,
                 reason,
                 by,
                 ..
             } => {
-                let what = match movement {
-                    CashMovement::Drop => "cash drop",
-                    CashMovement::PayIn => "cash pay-in",
-                    CashMovement::PayOut => "cash pay-out",
+                let what = match (from, to) {
+                    (CashPlace::Drawer, CashPlace::Safe) => "cash drop",
+                    (CashPlace::Income, CashPlace::Drawer) => "cash pay-in",
+                    (CashPlace::Drawer, CashPlace::Expense) => "cash pay-out",
+                    _ => &format!("cash from {from} to {to}"),
                 };
                 self.note(
                     &origin.by(&by.0),
@@ -307,13 +309,29 @@ impl Derived {
                 self.count_action(&approved, "override");
                 self.add_sale_event(origin, &state.number, &Event::Drawer(event.clone()));
             }
+            DrawerEvent::SafeCounted {
+                counted,
+                expected,
+                by,
+                ..
+            } => {
+                let before = expected.map(|amount| amount.to_string());
+                let row = params![
+                    0,
+                    "cash counted in safe",
+                    before,
+                    Some(counted.to_string()),
+                    false
+                ];
+                self.changes.push(origin.by(&by.0).row(row));
+            }
             DrawerEvent::DrawerAssigned { employee, .. } => state.drawer = Some(employee.clone()),
             DrawerEvent::DrawerOpened {
                 float,
                 expected: Some(expected),
                 by,
                 ..
-            } if float != expected => {
+            } if float.minor() < expected.minor() => {
                 let over = float.minor().saturating_sub(expected.minor());
                 let figures = (expected, float, over, None::<i64>);
                 self.closes
@@ -350,7 +368,7 @@ impl Derived {
             count.expected,
             count.counted,
             count.over_minor(),
-            Some(count.deposit_minor()),
+            Some(count.removed_minor()),
         );
         self.closes.push(
             origin

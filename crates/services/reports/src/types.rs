@@ -251,8 +251,8 @@ pub struct CashCountRow {
     pub counted: Money,
     /// Positive if the drawer was over. It includes the value of checks, vouchers and foreign cash.
     pub over_short: Money,
-    /// The cash that goes to the bank.
-    pub deposit: Money,
+    /// The counted cash that went to the safe.
+    pub removed: Money,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -366,7 +366,8 @@ pub struct TrailCriteria {
 pub struct TrailRow {
     pub source: RowSource,
     /// See [`ledger::AuditedChange::what`]. Register events are `approved <command>`, `declined <command>`,
-    /// `no-sale`, `wrong-pin`, `pin-recovered`, `cash drop|pay-in|pay-out`, `customers viewed`,
+    /// `no-sale`, `wrong-pin`, `pin-recovered`, `cash drop|pay-in|pay-out`, `cash from <place> to <place>`,
+    /// `cash counted in safe`, `customers viewed`,
     /// `access reviewed` and `customer <id> saved|merged|erased`.
     pub what: String,
     pub before: Option<String>,

@@ -1,9 +1,20 @@
-//! The cash in drawers and the safe, and the deposit that goes to the bank.
+//! The cash in drawers and the safe, and the places that it comes from and goes to.
 //!
 //! The day of a drawer's float, movements and count is the trading day that the drawer serves, whatever the clock
 //! says.
 
 use crate::{About, At, Bookkeeper, Figure};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Place {
+    Drawer,
+    Safe,
+    Bank,
+    /// The pockets of the staff, who are owed their tips.
+    Tips,
+    Expense,
+    Income,
+}
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Drawer {
@@ -12,8 +23,7 @@ pub(crate) struct Drawer {
     is_confirmed: bool,
     /// The cash that has come in since, less what has gone out.
     takings: i64,
-    /// The cash that has gone to the safe.
-    dropped: i64,
+
     /// The state before the latest count, and that count's note.
     counted: Option<Box<(Drawer, usize)>>,
 }
@@ -29,16 +39,19 @@ impl Bookkeeper {
         self.drawers.entry(at.register).or_default()
     }
 
-    /// Notes the float that was `found` in a drawer. It should be the cash that stayed at the last count.
-    pub fn open_drawer(&mut self, at: &At, found: i64) {
+    /// Notes that a drawer starts its day with what stayed in it, less what has gone `missing`, and more `from_safe`.
+    pub fn open_drawer(&mut self, at: &At, missing: i64, from_safe: i64) {
         let drawer = self.drawer(at);
-        let stayed = drawer.float.replace(found).unwrap_or(found);
+        let stayed = drawer.float.unwrap_or(0);
+        let float = stayed - missing + from_safe;
+        drawer.float = Some(float);
         drawer.is_confirmed = true;
 
         let amounts = [
             (Figure::ChangeFund, -stayed),
-            (Figure::Drawers, found),
-            (Figure::OverShort, found - stayed),
+            (Figure::Safe, -from_safe),
+            (Figure::Drawers, float),
+            (Figure::OverShort, -missing),
         ];
         self.note(at, About::default(), &amounts);
     }
@@ -51,26 +64,58 @@ impl Bookkeeper {
         self.note(at, About::default(), &amounts);
     }
 
-    pub fn pay_in(&mut self, at: &At, amount: i64) {
-        self.move_cash(at, amount, &[(Figure::PaidIn, amount)]);
+    /// Notes that someone has carried cash from one place to another.
+    pub fn carry(&mut self, at: &At, from: Place, to: Place, amount: i64) {
+        let mut added = 0;
+        let mut amounts = Vec::new();
+        for (place, amount) in [(from, -amount), (to, amount)] {
+            match place {
+                Place::Drawer => added = amount,
+                Place::Safe => amounts.push((Figure::Safe, amount)),
+                Place::Bank => amounts.push((Figure::Bank, amount)),
+                Place::Tips => amounts.push((Figure::TipsSettled, amount)),
+                Place::Expense => amounts.push((Figure::Expenses, amount)),
+                Place::Income => amounts.push((Figure::Income, -amount)),
+            }
+        }
+
+        amounts.extend(match (from, to) {
+            (Place::Drawer, Place::Safe | Place::Bank) => Some((Figure::Drops, amount)),
+            (Place::Safe | Place::Bank, Place::Drawer) => Some((Figure::Loans, amount)),
+            (Place::Drawer, Place::Tips) => Some((Figure::TipsPaid, amount)),
+            (Place::Tips, Place::Drawer) => Some((Figure::TipsPaid, -amount)),
+            (Place::Drawer, _) => Some((Figure::PaidOut, amount)),
+            (_, Place::Drawer) => Some((Figure::PaidIn, amount)),
+            _ => None,
+        });
+        self.move_cash(at, added, &amounts);
     }
 
-    pub fn pay_out(&mut self, at: &At, amount: i64) {
-        self.move_cash(at, -amount, &[(Figure::PaidOut, amount)]);
+    /// Returns the cash that should be in the safe.
+    pub fn cash_in_safe(&self) -> i64 {
+        self.sum(|_| true)[Figure::Safe]
     }
 
-    pub fn drop_to_safe(&mut self, at: &At, amount: i64) {
-        self.drawer(at).dropped += amount;
-
-        let amounts = [(Figure::Safe, amount), (Figure::Drops, amount)];
-        self.move_cash(at, -amount, &amounts);
+    /// Notes the cash that someone found in the safe. Until its first count, nobody knew what it started with.
+    pub fn count_safe(&mut self, at: &At, counted: i64) {
+        let found = counted - self.cash_in_safe();
+        let is_first_day = *self.safe_first_counted.get_or_insert(at.day.clone()) == at.day;
+        let figure = if is_first_day {
+            Figure::OpeningCash
+        } else {
+            Figure::SafeOverShort
+        };
+        self.note(
+            at,
+            About::default(),
+            &[(Figure::Safe, found), (figure, found)],
+        );
     }
 
-    /// Ends a drawer's day. `stays` remains in it, and the rest goes to the bank together with its drops.
+    /// Ends a drawer's day. `stays` remains in it, and the rest goes to the safe.
     pub fn count_drawer(&mut self, at: &At, counted: i64, stays: i64) {
         if !self.drawer(at).is_confirmed {
-            let stayed = self.drawer(at).float.unwrap_or(0);
-            self.open_drawer(at, stayed);
+            self.open_drawer(at, 0, 0);
         }
 
         let before = self.drawer(at).clone();
@@ -78,8 +123,8 @@ impl Bookkeeper {
         let amounts = [
             (Figure::OverShort, counted - expected),
             (Figure::ChangeFund, stays),
-            (Figure::Safe, -before.dropped),
-            (Figure::Deposit, counted - stays + before.dropped),
+            (Figure::Safe, counted - stays),
+            (Figure::Removed, counted - stays),
         ];
         self.move_cash(at, -expected, &amounts);
 

@@ -12,12 +12,13 @@ mod stock;
 
 use std::collections::BTreeMap;
 
+pub use cash::Place;
 pub use sales::{Line, Origin, Payment, Receipt, Tax};
 pub use shelf::UnitCost;
 pub use stock::DeliveryId;
 
 /// The failpoints that a comparison with the bookkeeper must catch.
-pub const BUGS: [&str; 11] = [
+pub const BUGS: [&str; 14] = [
     "undo-keeps-cost",
     "correction-ignored",
     "late-delivery-keeps-estimate",
@@ -27,7 +28,10 @@ pub const BUGS: [&str; 11] = [
     "float-never-returns",
     "count-takes-clock-day",
     "return-restocked-at-todays-cost",
-    "drop-missing-from-deposit",
+    "float-from-safe-is-over",
+    "paid-tips-stay-payable",
+    "late-count-takes-next-day",
+    "safe-follows-log-order",
     "recount-counted-twice",
 ];
 
@@ -79,15 +83,29 @@ pub enum Figure {
     /// The cash in open drawers.
     Drawers,
     Safe,
-    /// The cash that stays in closed drawers, less what the owner has put into them.
+    /// The cash that stays in closed drawers.
     ChangeFund,
-    /// The cash that goes to the bank.
-    Deposit,
+    /// The cash that was taken to the bank, less that fetched from it.
+    Bank,
     /// Positive if a drawer was over.
     OverShort,
+    SafeOverShort,
+    /// The cash that the safe held beyond the books on the day of its first count.
+    OpeningCash,
+    /// The cash that went from drawers to the safe or the bank before a count.
     Drops,
+    /// The cash that came from there into open drawers.
+    Loans,
+    /// The cash that went to the safe at a drawer's count.
+    Removed,
+    /// The cash that came into drawers from elsewhere.
     PaidIn,
     PaidOut,
+    TipsPaid,
+    /// These three include the cash that went through the safe.
+    Income,
+    Expenses,
+    TipsSettled,
 }
 
 /// Where and when something happened, and who did it.
@@ -147,6 +165,8 @@ pub struct Bookkeeper {
     kept: BTreeMap<(String, u32), sales::Kept>,
     stock: stock::Stockroom,
     drawers: BTreeMap<u32, cash::Drawer>,
+    /// The day on which the safe was first counted.
+    safe_first_counted: Option<String>,
 }
 
 impl Bookkeeper {

@@ -18,7 +18,7 @@
 //!   `return 3-000001 1 x 2 damaged` (not restocked), `void receipt 3-000001 why`, `otherwise why` (overrides the refund method).
 //! - Returns without a receipt: `back yogurt x 2 by ID-7 damaged why sour`, with `at` and `no` as for `sell`.
 //! - Drawer: `drawer 100`, `assign 102`, `no sale why`, `drop 50`, `drop 50 EUR`, `pay in 5 why`,
-//!   `pay out 5 why`, `count 20x3 0.25x4 EUR:10x1 stays 50`.
+//!   `pay out 5 why`, `move 5 safe bank why`, `safe 300`, `count 20x3 0.25x4 EUR:10x1 stays 50`.
 //! - Business day: `open day`, `close day`, `close store 2026-11-26`, `z`.
 //! - Stock: `stock receive yogurt x 10 D-1`, `stock count yogurt x 8`, `stock adjust yogurt x -2 broken`,
 //!   `stock request yogurt x 2 north`, `stock ship yogurt x 2 north`.
@@ -126,6 +126,8 @@ const PATTERNS: &[(&str, &str)] = &[
     ("drop <amount> [kind]", "cash-drop"),
     ("pay in <amount> reason...", "pay-in"),
     ("pay out <amount> reason...", "pay-out"),
+    ("move <amount> <from> <to> reason...", "move-cash"),
+    ("safe <amount>", "count-safe"),
     // Sales
     ("open [reference]", "open-cart"),
     ("suspend", "suspend"),
@@ -691,8 +693,12 @@ fn format_drawer_event(event: &DrawerEvent) -> String {
             format!("no sale by {by}: {reason}")
         }
         DrawerEvent::CashMoved {
-            movement, amount, ..
-        } => format!("{movement:?} {amount}"),
+            from, to, amount, ..
+        } => format!("{amount} from {from} to {to}"),
+        DrawerEvent::SafeCounted {
+            counted, expected, ..
+        } => format!("safe counted {counted}{}", labeled("of", expected)),
+        DrawerEvent::SafeAdjusted { adjustment, .. } => format!("{adjustment:?}"),
         DrawerEvent::PrepaymentRefunded { tenders, by, .. } => {
             let tenders = tenders.iter().map(|(kind, sum)| format!("{kind} {sum}"));
             format!("refunded {} by {by}", tenders.format(", "))

@@ -127,7 +127,7 @@ fn a_manager_recounts_and_sees_the_deposit() {
     )
     .check_texts(
         "[recount] [20.00=10] [review] [stays=150.00] [commit]",
-        &["The drawer is balanced.", "Bank deposit: $52.85"],
+        &["The drawer is balanced.", "To the safe: $52.85"],
     );
 }
 

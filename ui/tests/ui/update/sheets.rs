@@ -14,9 +14,9 @@ fn run(user: &str, script: &str) -> TestCheckout {
 
 #[test]
 fn a_sheet_is_filled_in_and_submitted_by_keyboard() {
-    let script = "!PayIn 12,50 <Enter> <Right> <Right> <Enter> Rnt <Home> <Right> e <Ctrl+Enter>";
+    let script = "!PayOut 12,50 <Enter> <Right> <Enter> Rnt <Home> <Right> e <Ctrl+Enter>";
     let checkout = run("@supervisor", script);
-    let expected = DrawerCommand::PayIn {
+    let expected = DrawerCommand::PayOut {
         amount: "12.50".to_owned(),
         reason: "Bill payment: Rent".to_owned(),
     };
@@ -42,7 +42,7 @@ fn invalid_fields_are_marked_and_nothing_is_sent() {
 fn a_scan_neither_becomes_an_amount_nor_presses_a_button() {
     let mut checkout = run(
         "@supervisor",
-        "!PayIn [reason=reason-making-change] [amount=5.00] <End>",
+        "!PayIn [reason=reason-other-income] [amount=5.00] <End>",
     );
     checkout
         .then("{10001} <Enter> {10001} <Tab>", "Amount: <5.00>\n")
@@ -55,7 +55,7 @@ fn a_scan_neither_becomes_an_amount_nor_presses_a_button() {
 
 #[test]
 fn a_busy_sheet_is_not_submitted_twice() {
-    let script = "!PayIn [amount=5.00] [reason=reason-making-change] @hold [submit] [submit] <Enter> @release";
+    let script = "!PayIn [amount=5.00] [reason=reason-other-income] @hold [submit] [submit] <Enter> @release";
     let checkout = run("@supervisor", script);
     let state = checkout.lane();
     let pay_ins = state.executed.iter().filter(|sent| sent.name() == "pay-in");
@@ -78,9 +78,9 @@ fn escape_asks_before_discarding_input() {
 fn a_refusal_keeps_the_input() {
     let mut checkout = run(
         "@supervisor",
-        "!PayIn [amount=0] [reason=reason-making-change] [submit]",
+        "!PayIn [amount=0] [reason=reason-other-income] [submit]",
     );
-    checkout.assert_texts(&["Refused: ", "Reason: <Making change>"]);
+    checkout.assert_texts(&["Refused: ", "Reason: <Other income>"]);
     checkout.run_script("[amount=5.00] [submit]");
     checkout.assert_no_sheet();
 }

@@ -287,7 +287,7 @@ fn more_cannot_stay_in_a_drawer_than_was_counted() {
         .then("[stays=500.00] [commit]", "more than you counted")
         .check_texts(
             "[stays=60.00] [commit]",
-            &["Stays in the drawer: $60.00", "Bank deposit: $40.00"],
+            &["Stays in the drawer: $60.00", "To the safe: $40.00"],
         );
 }
 

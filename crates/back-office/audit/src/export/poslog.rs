@@ -12,7 +12,7 @@ use std::io::{self, Write};
 use catalog::{CustomerId, EmployeeId, RecordId};
 use ledger::Seq;
 use model::{
-    CashMovement, DrawerEvent, Event, Line, LineTotal, LocalTime, Receipt, SaleEvent, SessionEvent,
+    CashPlace, DrawerEvent, Event, Line, LineTotal, LocalTime, Receipt, SaleEvent, SessionEvent,
     TaxTotal, Tender, Totals,
 };
 use money::{Money, Unit};
@@ -106,13 +106,14 @@ impl PosLog {
                 self.text("NoSale", at.to_iso_string());
             }
             Event::Drawer(DrawerEvent::CashMoved {
-                movement,
+                from,
+                to,
                 amount,
                 reason,
                 ..
             }) => {
                 self.open_control(head, Some(amount));
-                self.cash(*movement, *amount, reason);
+                self.cash((*from, *to), *amount, reason);
             }
             Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
                 self.open_control(head, Some(float));
@@ -163,14 +164,17 @@ impl PosLog {
         self.text(time_name, head.at.to_iso_string());
     }
 
-    fn cash(&mut self, movement: CashMovement, amount: Money, reason: &str) {
-        let name = match movement {
-            CashMovement::Drop => "TenderPickup",
-            CashMovement::PayIn => "PaidIn",
-            CashMovement::PayOut => "PaidOut",
+    fn cash(&mut self, (from, to): (CashPlace, CashPlace), amount: Money, reason: &str) {
+        let is_transfer = from.is_asset() && to.is_asset();
+        let is_incoming = to == CashPlace::Drawer || !from.holds_cash();
+        let name = match (is_transfer, is_incoming) {
+            (true, true) => "TenderLoan",
+            (true, false) => "TenderPickup",
+            (false, true) => "PaidIn",
+            (false, false) => "PaidOut",
         };
         self.open_as(name, "TenderType", "Cash");
-        if movement == CashMovement::Drop {
+        if is_transfer {
             self.open_as("Totals", "TenderType", "Cash");
         }
         self.amount("Amount", amount);

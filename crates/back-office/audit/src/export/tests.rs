@@ -4,8 +4,8 @@ use std::process::Command;
 
 use expect_test::expect_file;
 use model::{
-    CartEvent, CashMovement, DrawerEvent, Event, Line, LineTotal, LocalTime, OverrideReason,
-    PostVoid, PromotionTotal, Receipt, Register, SaleEvent, Tender,
+    CartEvent, CashPlace, DrawerEvent, Event, Line, LineTotal, LocalTime, OverrideReason, PostVoid,
+    PromotionTotal, Receipt, Register, SaleEvent, Tender,
 };
 use money::{Currency, Money, Rounding};
 use sale::evolve;
@@ -18,9 +18,10 @@ fn usd(minor: i64) -> Money {
 }
 
 fn events() -> Vec<Event> {
-    let moved = |movement| {
+    let moved = |(from, to)| {
         Event::Drawer(DrawerEvent::CashMoved {
-            movement,
+            from,
+            to,
             amount: usd(5_000),
             reason: "stamps".to_owned(),
             day: "2026-11-27".parse().unwrap(),
@@ -31,7 +32,13 @@ fn events() -> Vec<Event> {
             },
         })
     };
-    let moved = [CashMovement::PayIn, CashMovement::PayOut].map(moved);
+    let moved = [
+        (CashPlace::Income, CashPlace::Drawer),
+        (CashPlace::Drawer, CashPlace::Expense),
+        (CashPlace::Safe, CashPlace::Drawer),
+        (CashPlace::Safe, CashPlace::Bank),
+    ]
+    .map(moved);
     let mut events: Vec<Event> = golden::events().map(with_totals).chain(moved).collect();
     let mut receipts = events.iter_mut().filter_map(|event| match event {
         Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),

@@ -75,7 +75,7 @@ impl DayBooks {
     }
 }
 
-/// The amounts that a store owes its customers, in minor units.
+/// The amounts that a store owes its customers and staff, and the cash in its safe, in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Liabilities {
     pub gift_cards: i64,
@@ -90,6 +90,10 @@ pub struct Liabilities {
     pub gift_cards_sent: i64,
     /// The same for points.
     pub points_sent: i64,
+    /// Tips that were charged to cards and not paid out yet.
+    pub tips: i64,
+    /// The cash in the safe. Until its first count, this is only the sum of its movements.
+    pub safe: i64,
 }
 
 impl Liabilities {
@@ -114,6 +118,8 @@ impl Liabilities {
             AccountClass::Points => &mut self.points,
             AccountClass::OtherStore => &mut self.gift_cards_sent,
             AccountClass::OtherStorePoints => &mut self.points_sent,
+            AccountClass::Tips => &mut self.tips,
+            AccountClass::Safe => return crate::accumulate(&mut self.safe, debit),
             _ => return,
         };
         *sum = sum.saturating_sub(debit);

@@ -301,6 +301,8 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
             | DrawerEvent::NoSale { at, .. }
             | DrawerEvent::CashMoved { at, .. }
             | DrawerEvent::TenderDropped { at, .. }
+            | DrawerEvent::SafeCounted { at, .. }
+            | DrawerEvent::SafeAdjusted { at, .. }
             | DrawerEvent::TenderCorrected { at, .. }
             | DrawerEvent::PrepaymentRefunded { at, .. }
             | DrawerEvent::DrawerCounted { at, .. }

@@ -6,3 +6,4 @@ pub(crate) mod day_total;
 pub(crate) mod invariants;
 pub(crate) mod opening_balances;
 pub(crate) mod post;
+pub(crate) mod safe;

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::Reference;
 use i18n::{Note, exception};
 use model::{
-    BusinessDay, Cart, CashMovement, DrawerEvent, Event, LocalTime, Receipt, ReceiptId, SaleEvent,
+    BusinessDay, Cart, CashPlace, DrawerEvent, Event, LocalTime, Receipt, ReceiptId, SaleEvent,
 };
 use money::Money;
 use serde::Serialize;
@@ -204,14 +204,15 @@ impl Rules<'_> {
                 return Some((Unposted::Stock(day), details));
             }
             Event::Drawer(DrawerEvent::CashMoved {
-                movement,
+                from,
+                to,
                 amount,
                 reason,
                 ..
-            }) => match movement {
-                CashMovement::PayIn => exception::PaidInOnCopy { amount, reason }.note(),
-                CashMovement::PayOut => exception::PaidOutOnCopy { amount, reason }.note(),
-                CashMovement::Drop => return None,
+            }) => match (from, to) {
+                (CashPlace::Drawer, CashPlace::Safe) => return None,
+                _ if to.holds_cash() => exception::PaidInOnCopy { amount, reason }.note(),
+                _ => exception::PaidOutOnCopy { amount, reason }.note(),
             },
             Event::Drawer(DrawerEvent::BalancesOpened { .. }) => exception::EDITED_ON_COPY.note(),
             Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => exception::HeldOnCopy {

@@ -219,6 +219,10 @@ impl sale::StoreQueries for StoreView<'_> {
         self.or_default(self.exposure())
     }
 
+    fn safe_minor(&self) -> Option<i64> {
+        self.or_default(self.safe_balance_minor())
+    }
+
     fn unspent_units(&self, resource: &LimitedResource) -> i64 {
         self.or_default(self.supply(resource))
     }

@@ -2,7 +2,7 @@
 
 use ledger::{ExceptionKind, Fact};
 use model::{
-    BusinessDay, Cart, CashMovement, DrawerEvent, Event, LaneAtClose, LaneDayStatus, SaleEvent,
+    BusinessDay, Cart, CashPlace, DrawerEvent, Event, LaneAtClose, LaneDayStatus, SaleEvent,
 };
 
 use crate::common::raised_count;
@@ -85,7 +85,8 @@ fn tracks_days_and_tallies_per_lane() {
         at: fixed_time(),
     }));
     a.write(drawer_fact(DrawerEvent::CashMoved {
-        movement: CashMovement::Drop,
+        from: CashPlace::Drawer,
+        to: CashPlace::Safe,
         amount: usd(2_000),
         reason: String::new(),
         day,

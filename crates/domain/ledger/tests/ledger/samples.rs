@@ -13,8 +13,8 @@ use ledger::{
 use model::{
     AccountClass, CardApproval, CardCharge, CardEvent, CardOperation, CardPayment, CardRequest,
     CardResponse, CardTenderRef, CardWriteOff, Cart, CartDiscount, CartEvent, CartId, CartPhase,
-    CashMovement, ClosedBooks, ClosingCount, CustomerConcern, CustomerEvent, CustomerSnapshot,
-    Demand, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, DrawerKey, Event, Fund,
+    CashPlace, ClosedBooks, ClosingCount, CustomerConcern, CustomerEvent, CustomerSnapshot, Demand,
+    DiscountValue, DocumentKind, DrawerCount, DrawerEvent, DrawerKey, Event, Fund,
     InheritedCardRequest, KeptPrices, KitTax, LaneCondition, LimitedResource, Line, LineDetail,
     LinePortion, LineTotal, LockReason, ModeKind, OfflineCardPayment, OpeningBalance,
     OverrideReason, PeerLink, PointsTotal, Portion, PostVoid, PresentedCoupon, PromotionTotal,
@@ -958,12 +958,15 @@ fn day_events() -> Vec<Event> {
     let mut report = Tally::default();
     report.add(&completed(full_receipt()));
     let moved = [
-        CashMovement::Drop,
-        CashMovement::PayIn,
-        CashMovement::PayOut,
+        (CashPlace::Drawer, CashPlace::Safe),
+        (CashPlace::Income, CashPlace::Drawer),
+        (CashPlace::Drawer, CashPlace::Expense),
+        (CashPlace::Drawer, CashPlace::Tips),
+        (CashPlace::Safe, CashPlace::Bank),
     ];
-    let moved = moved.map(|movement| DrawerEvent::CashMoved {
-        movement,
+    let moved = moved.map(|(from, to)| DrawerEvent::CashMoved {
+        from,
+        to,
         amount: usd(5000),
         reason: "stamps".to_owned(),
         day,
@@ -1027,18 +1030,34 @@ fn day_events() -> Vec<Event> {
             expected: usd(6050),
             others: [(DrawerKey::Cash(money::Currency::EUR), euros.clone())].into(),
             stays: usd(5000),
-            dropped: usd(2000),
+
             replaces: Some(Box::new(ClosingCount {
                 counted: usd(61_000),
                 expected: usd(6050),
                 others: [(DrawerKey::Cash(money::Currency::EUR), euros)].into(),
                 stays: usd(5000),
-                dropped: usd(2000),
+
                 day,
                 at,
             })),
             day,
             by: by(),
+            at,
+        },
+        DrawerEvent::SafeCounted {
+            counted: usd(30_000),
+            expected: Some(usd(30_500)),
+            day,
+            by: by(),
+            at,
+        },
+        DrawerEvent::SafeAdjusted {
+            adjustment: model::SafeAdjustment {
+                day,
+                opening_minor: 0,
+                over_minor: -500,
+            },
+            currency: Currency::USD,
             at,
         },
         DrawerEvent::BalancesOpened {

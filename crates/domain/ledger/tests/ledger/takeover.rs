@@ -4,7 +4,7 @@ use ledger::ExceptionKind::{self, CardInDoubt, CardUnpaid, SoldOnClone};
 use ledger::{CLUSTER_VERSION, EpochCause, Fact, LaneRecord, Outcome, Proposal, Restoration};
 use model::{
     CardEvent, CardOperation, CardOutcome, CardRequest, CardResponse, Cart, CartId, CartPhase,
-    CashMovement, DrawerEvent, Event, InheritedCardRequest, LimitedResource, Receipt, SaleEvent,
+    CashPlace, DrawerEvent, Event, InheritedCardRequest, LimitedResource, Receipt, SaleEvent,
     TakeoverSource, Tender,
 };
 use sale::StoreQueries;
@@ -427,9 +427,10 @@ fn a_manager_is_told_once_what_to_enter_again_from_a_forked_journal() {
         }
         assert!(sale.store.view().trial_balance().unwrap().is_empty());
     };
-    let moved = |movement| {
+    let moved = |from, to| {
         Event::Drawer(DrawerEvent::CashMoved {
-            movement,
+            from,
+            to,
             amount: usd(1_250),
             reason: "window cleaner".to_owned(),
             day: DAY.parse().unwrap(),
@@ -438,9 +439,15 @@ fn a_manager_is_told_once_what_to_enter_again_from_a_forked_journal() {
         })
     };
 
-    check(vec![moved(CashMovement::Drop)], &[]);
-    check(vec![moved(CashMovement::PayIn)], &["pay-in of 12.50"]);
-    check(vec![moved(CashMovement::PayOut); 2], &["window cleaner"; 2]);
+    check(vec![moved(CashPlace::Drawer, CashPlace::Safe)], &[]);
+    check(
+        vec![moved(CashPlace::Income, CashPlace::Drawer)],
+        &["pay-in of 12.50"],
+    );
+    check(
+        vec![moved(CashPlace::Drawer, CashPlace::Expense); 2],
+        &["window cleaner"; 2],
+    );
     check(vec![held("S1-1", cart(0, "$"))], &["S1-1, with 5.00 paid"]);
 }
 

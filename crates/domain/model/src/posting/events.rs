@@ -8,7 +8,7 @@ use money::{Currency, Money};
 
 use super::{Account, DatedPostings, Posting};
 use crate::{
-    BusinessDay, CardEvent, CardPayment, Cart, CashMovement, DrawerEvent, Event, Figures, Line,
+    BusinessDay, CardEvent, CardPayment, Cart, CashPlace, DrawerEvent, Event, Figures, Line,
     OpeningBalance, Receipt, SaleEvent, Tender, TenderLocation,
 };
 
@@ -248,6 +248,7 @@ impl Event {
                 | DrawerEvent::TenderCorrected { day, .. }
                 | DrawerEvent::DrawerCounted { day, .. },
             ) => Some(*day),
+            Event::Drawer(DrawerEvent::SafeAdjusted { adjustment, .. }) => Some(adjustment.day),
             Event::Card(CardEvent::CardWrittenOff { day, .. }) => Some(*day),
             _ => None,
         }
@@ -307,7 +308,7 @@ fn sale_postings(event: &SaleEvent) -> Option<(Option<Currency>, Postings)> {
     (!all.0.is_empty()).then_some((Some(currency), all))
 }
 
-/// Reports count drawer events by their postings, so a float or a difference of zero is posted, too.
+/// A drawer's day starts with its first posting, so a float of zero is posted, too.
 fn drawer_postings(event: &DrawerEvent) -> Option<(Option<Currency>, Postings)> {
     let one = |from, to, amount: &Money| {
         let posting = Posting::new(from, to, amount.minor());
@@ -317,24 +318,40 @@ fn drawer_postings(event: &DrawerEvent) -> Option<(Option<Currency>, Postings)> 
         DrawerEvent::DrawerOpened {
             float, expected, ..
         } => {
-            let over = float
-                .minor()
-                .saturating_sub(expected.unwrap_or(*float).minor());
-            let (currency, mut all) = one(Account::ChangeFund, Account::Cash, float)?;
-            all.add(Account::OverShort, Account::ChangeFund, over);
+            let stayed = expected.unwrap_or(Money::zero(float.currency()));
+            let added = float.minor().saturating_sub(stayed.minor());
+            let source = if added < 0 || failpoints::is("float-from-safe-is-over") {
+                Account::OverShort
+            } else {
+                Account::Safe
+            };
+
+            let (currency, mut all) = one(Account::ChangeFund, Account::Cash, &stayed)?;
+            all.add(source, Account::Cash, added);
             Some((currency, all))
         }
         DrawerEvent::CashMoved {
-            movement, amount, ..
-        } => match movement {
-            CashMovement::Drop => one(Account::Cash, Account::Safe, amount),
-            CashMovement::PayOut if !failpoints::is("pay-out-counted-as-pay-in") => {
-                one(Account::Cash, Account::PaidOut, amount)
-            }
-            CashMovement::PayIn | CashMovement::PayOut => {
-                one(Account::PaidIn, Account::Cash, amount)
-            }
-        },
+            from, to, amount, ..
+        } => {
+            let (from, to) = match (*from, *to) {
+                (from, CashPlace::Expense) if failpoints::is("pay-out-counted-as-pay-in") => {
+                    (CashPlace::Income, from)
+                }
+                (from, CashPlace::Tips) if failpoints::is("paid-tips-stay-payable") => {
+                    (from, CashPlace::Expense)
+                }
+                ends => ends,
+            };
+            Some((
+                Some(amount.currency()),
+                Postings(vec![from.posting_to(to, amount.minor())]),
+            ))
+        }
+        DrawerEvent::SafeAdjusted {
+            adjustment,
+            currency,
+            ..
+        } => Some((Some(*currency), Postings(adjustment.postings()))),
         DrawerEvent::BalancesOpened {
             balances, currency, ..
         } if !balances.is_empty() => {

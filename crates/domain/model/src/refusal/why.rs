@@ -45,6 +45,7 @@ worded! {
         TipTooLarge,
         CardRefundOutOfRange(most: Money),
         ZeroMovement,
+        MovementEnds,
         MoreThanInDrawer(amount: Money),
         ExceedsDrawerCapacity(amount: Money),
         CountTooLong(most: usize),

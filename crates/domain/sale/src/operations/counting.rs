@@ -43,7 +43,7 @@ fn expected_by(count: &ClosingCount) -> DrawerContents {
     DrawerContents {
         since: Some(count.day),
         cash_minor: count.expected.minor(),
-        dropped_minor: count.dropped.minor(),
+        until: Some(count.day),
         others: others
             .map(|(kind, pile)| (kind.clone(), pile.expected.minor()))
             .collect(),
@@ -70,13 +70,10 @@ fn shortage_minor(pile: &DrawerCount, settings: &Settings) -> i64 {
 }
 
 impl Decider<'_> {
-    /// Returns the last count, unless its drawer has been used again or its day has ended.
+    /// Returns the last count, unless this lane has been used again or has closed a day since.
     pub(crate) fn replaceable_count(&self) -> Option<Box<ClosingCount>> {
-        let is_open = |count: &ClosingCount| !self.queries.is_store_closed(&count.day);
-        self.register
-            .last_count
-            .clone()
-            .filter(|count| self.register.may_recount && is_open(count))
+        let count = self.register.last_count.clone();
+        count.filter(|_| self.register.may_recount)
     }
 
     /// Counts the drawer and closes it, or replaces the count that has just closed it. Anything that is not listed
@@ -118,7 +115,7 @@ impl Decider<'_> {
         let day = match &replaces {
             _ if failpoints::is("count-takes-clock-day") => day::today(&after, self.ctx),
             Some(count) => count.day,
-            None => day::drawer_day(&after, self.ctx),
+            None => day::count_day(&after, self.ctx),
         };
 
         events.push(Event::Drawer(DrawerEvent::DrawerCounted {
@@ -127,7 +124,7 @@ impl Decider<'_> {
             expected: own.expected,
             others,
             stays: self.money(stays_minor.min(own.counted.minor())),
-            dropped: self.money(after.contents.dropped_minor),
+
             replaces,
             day,
             by: self.operator.id(),

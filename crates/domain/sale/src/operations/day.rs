@@ -1,7 +1,7 @@
 //! Business days.
 //!
 //! A business day ends at the store's cutoff hour, or earlier if a manager closes it for the store. A lane that
-//! knows that a day is closed adds nothing more to it.
+//! knows that a day is closed adds only the count of a drawer that served it.
 
 use catalog::{Permission, Settings};
 use model::{
@@ -74,22 +74,36 @@ fn last_sale_day(register: &Register) -> Option<BusinessDay> {
     register.last_receipt.as_ref().map(|receipt| receipt.day)
 }
 
-/// Returns the business day of the drawer's float, movements and count. It is the day on which the drawer was
-/// first used. A drawer that nobody counted moves on with the lane's sales, so that it is counted on the day that
-/// is being closed.
-pub(crate) fn drawer_day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
+/// Returns the business day that the drawer serves, which is the day on which it was first used. A drawer that nobody
+/// counted moves on with the lane's sales, so that it is counted on the day that is being closed.
+fn served_day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
     let Some(first) = register.contents.since else {
         return today(register, ctx);
     };
 
     let last = last_sale_day(register).unwrap_or(first);
     let day = ending_day(first, last, ctx.now, &ctx.settings());
-    let day = day.max(register.day.unwrap_or(day));
+    day.max(register.day.unwrap_or(day))
+}
+
+/// Returns the business day of a movement into or out of the drawer.
+pub(crate) fn drawer_day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
+    let day = served_day(register, ctx);
     if ctx.queries.is_store_closed(&day) {
         today(register, ctx)
     } else {
         day
     }
+}
+
+/// Returns the business day of the drawer's float and count. That can be a closed day, whose cash would otherwise stay
+/// in the drawers.
+pub(crate) fn count_day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
+    let day = served_day(register, ctx);
+    if failpoints::is("late-count-takes-next-day") {
+        return drawer_day(register, ctx);
+    }
+    day.max(register.contents.until.unwrap_or(day))
 }
 
 /// Returns the trading day that is waiting to be closed, if there is one. The lane's own sales decide, and those of

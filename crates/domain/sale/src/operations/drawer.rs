@@ -1,15 +1,15 @@
-//! The cash drawer.
+//! The cash drawer and the safe.
 
 use catalog::{EmployeeId, Permission, Settings};
 use model::{
-    CashMovement, DrawerEvent, DrawerKey, Event, Reason, Refusal, Register, TenderKind,
-    truncate_text,
+    CashPlace, DrawerEvent, DrawerKey, Event, Reason, Refusal, Register, SafeAdjustment,
+    TenderKind, truncate_text,
 };
 use money::{Currency, Money};
 
 use crate::input::parse_amount;
 use crate::session::employees::require_reason;
-use crate::{Decider, Decision, Result};
+use crate::{Context, Decider, Decision, Result};
 
 /// Returns the maximum amount of a cash movement, in minor units.
 pub(crate) fn movement_max_minor(currency: Currency) -> i64 {
@@ -40,11 +40,11 @@ impl Decider<'_> {
         }
 
         let float = parse_movement_amount(float, self.currency())?;
-        // A first float has nothing to be compared with, so a cashier could choose it to make the takings balance.
-        if self.register.last_count.is_none()
-            && !self.register.contents.is_empty()
-            && !float.is_zero()
-        {
+        // Once the drawer has taken money, a cashier could choose a float from the safe that makes the takings balance.
+        let stayed_minor = stayed(self.register, float.currency()).map_or(0, Money::minor);
+        let is_usual =
+            self.register.last_count.is_some() && float.minor() == self.register.float_minor;
+        if !self.register.contents.is_empty() && float.minor() > stayed_minor && !is_usual {
             self.require(Permission::CorrectDrawer)?;
         }
 
@@ -55,7 +55,7 @@ impl Decider<'_> {
         Event::Drawer(DrawerEvent::DrawerOpened {
             float,
             expected: stayed(self.register, float.currency()),
-            day: super::day::drawer_day(self.register, self.ctx),
+            day: super::day::count_day(self.register, self.ctx),
             by: self.operator.cashier.employee.clone(),
             at: self.now,
         })
@@ -95,37 +95,71 @@ impl Decider<'_> {
         })])
     }
 
-    pub fn move_cash(&self, movement: CashMovement, amount: &str, reason: &str) -> Decision {
-        let (action, reason) = match movement {
-            CashMovement::Drop => (Permission::CashDrop, truncate_text(reason)),
-            CashMovement::PayIn => (Permission::PayIn, require_reason(reason)?),
-            CashMovement::PayOut => (Permission::PayOut, require_reason(reason)?),
+    pub fn move_cash(
+        &self,
+        from: CashPlace,
+        to: CashPlace,
+        amount: &str,
+        reason: &str,
+    ) -> Decision {
+        use CashPlace::{Drawer, Expense, Income, Safe};
+
+        if from == to || !(from.holds_cash() || to.holds_cash()) {
+            return Err(Refusal::bad_amount(Reason::MovementEnds));
+        }
+        let needs_reason = [from, to].iter().any(|end| matches!(end, Expense | Income));
+        let reason = if needs_reason {
+            require_reason(reason)?
+        } else {
+            truncate_text(reason)
+        };
+
+        let action = match (from, to) {
+            (Drawer, Safe) => Permission::CashDrop,
+            (Drawer, _) => Permission::PayOut,
+            (_, Drawer) => Permission::PayIn,
+            _ => Permission::ManageSafe,
         };
         self.require(action)?;
 
-        if self.register.drawer.is_none() {
-            return Err(Refusal::NoDrawer);
+        let mut day = self.today();
+        if [from, to].contains(&Drawer) {
+            if self.register.drawer.is_none() {
+                return Err(Refusal::NoDrawer);
+            }
+            self.check_drawer_assigned()?;
+            day = super::day::drawer_day(self.register, self.ctx);
         }
-
-        self.check_drawer_assigned()?;
 
         let amount = parse_movement_amount(amount, self.currency())?;
         if amount.is_zero() {
             return Err(Refusal::bad_amount(Reason::ZeroMovement));
         }
-        if movement == CashMovement::PayOut {
+        if action == Permission::PayOut {
             self.check_limit(amount, |limits| limits.pay_out_minor)?;
         }
-
-        if movement != CashMovement::PayIn {
+        if from == Drawer {
             self.check_in_drawer(amount, self.register.contents.cash_minor)?;
         }
 
         Ok(vec![Event::Drawer(DrawerEvent::CashMoved {
-            movement,
+            from,
+            to,
             amount,
             reason,
-            day: super::day::drawer_day(self.register, self.ctx),
+            day,
+            by: self.operator.id(),
+            at: self.now,
+        })])
+    }
+
+    pub fn count_safe(&self, amount: &str) -> Decision {
+        self.require(Permission::ManageSafe)?;
+
+        Ok(vec![Event::Drawer(DrawerEvent::SafeCounted {
+            counted: parse_movement_amount(amount, self.currency())?,
+            expected: self.queries.safe_minor().map(|minor| self.money(minor)),
+            day: self.today(),
             by: self.operator.id(),
             at: self.now,
         })])
@@ -146,7 +180,7 @@ impl Decider<'_> {
     pub fn drop_to_safe(&self, amount: &str, kind: Option<&str>) -> Decision {
         let named = parse_drawer_key(kind, self.register, &self.settings())?;
         let (Some(kind), Some(_)) = (named, &self.register.drawer) else {
-            return self.move_cash(CashMovement::Drop, amount, "");
+            return self.move_cash(CashPlace::Drawer, CashPlace::Safe, amount, "");
         };
 
         self.require(Permission::CashDrop)?;
@@ -224,4 +258,13 @@ pub(crate) fn parse_drawer_key(
 
     let currency = currency.to_string();
     Err(Refusal::CurrencyNotAccepted { currency })
+}
+
+/// Posts what the safe's counts of one day have found.
+pub fn adjust_safe(adjustment: SafeAdjustment, ctx: &Context<'_>) -> Event {
+    Event::Drawer(DrawerEvent::SafeAdjusted {
+        adjustment,
+        currency: ctx.currency(),
+        at: ctx.now,
+    })
 }

@@ -46,6 +46,8 @@ pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> 
             | DrawerCommand::CashDrop { .. }
             | DrawerCommand::PayIn { .. }
             | DrawerCommand::PayOut { .. }
+            | DrawerCommand::MoveCash { .. }
+            | DrawerCommand::CountSafe { .. }
             | DrawerCommand::OpenDrawer { .. }
             | DrawerCommand::AssignDrawer { .. }
             | DrawerCommand::CountDrawer { .. }

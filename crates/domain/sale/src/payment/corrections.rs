@@ -67,7 +67,7 @@ impl Decider<'_> {
             expected: count.expected + cash,
             others: count.others.clone(),
             stays: count.stays,
-            dropped: count.dropped,
+
             day: count.day,
             replaces: Some(count),
             by: self.operator.id(),

@@ -25,6 +25,7 @@ pub(crate) fn check_date_certain(events: &[Event], ctx: &Context<'_>) -> Result 
                         | DrawerEvent::StoreClosed { .. }
                         | DrawerEvent::DrawerOpened { .. }
                         | DrawerEvent::CashMoved { .. }
+                        | DrawerEvent::SafeCounted { .. }
                 )
         )
     };

@@ -100,6 +100,9 @@ pub(crate) fn responsible_manager(
             | DrawerCommand::PayIn { .. }
             | DrawerCommand::CashDrop { .. },
         ) => false,
+        Command::Drawer(DrawerCommand::MoveCash { from, to, .. }) => {
+            ![*from, *to].contains(&model::CashPlace::Drawer)
+        }
         command => matches!(command, Command::Drawer(_) | Command::Stock(_)),
     };
     if !is_office_work {

@@ -6,7 +6,7 @@
 use catalog::{CustomerField, CustomerId, ItemId, Locale};
 use i18n::{Text, action, approval};
 use model::{
-    ApprovalItem, ApprovalSummary, CardEvent, Cart, CartCommand, CartEvent, Command,
+    ApprovalItem, ApprovalSummary, CardEvent, Cart, CartCommand, CartEvent, CashPlace, Command,
     CustomerCommand, CustomerEvent, DrawerCommand, DrawerEvent, Event, ItemCommand, Line,
     LineCommand, PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, StockCommand,
     StockEvent, StockOperation, TenderCommand, Totals, TrainingEvent, is_suspend_ticket,
@@ -153,6 +153,8 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             DrawerCommand::CashDrop { .. } => (action::CASH_DROP, Subject::Cash),
             DrawerCommand::PayIn { .. } => (action::PAY_IN, Subject::Cash),
             DrawerCommand::PayOut { .. } => (action::PAY_OUT, Subject::Cash),
+            DrawerCommand::MoveCash { from, to, .. } => (cash_action(*from, *to), Subject::Cash),
+            DrawerCommand::CountSafe { .. } => (action::COUNT_SAFE, Subject::Cash),
             DrawerCommand::CountDrawer { .. } => (action::CLOSE_DRAWER, Subject::Cash),
             DrawerCommand::CorrectTender { receipt, .. } => {
                 (action::CORRECT_TENDER, Subject::Receipt(receipt))
@@ -164,6 +166,17 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             (stock_action(operation), Subject::Stock)
         }
     })
+}
+
+fn cash_action(from: CashPlace, to: CashPlace) -> Text {
+    match (from, to) {
+        (CashPlace::Drawer, CashPlace::Safe) => action::CASH_DROP,
+        (_, CashPlace::Bank) => action::BANK_DEPOSIT,
+        (_, CashPlace::Tips) => action::PAY_TIPS,
+        (CashPlace::Safe, CashPlace::Drawer) => action::CASH_FROM_SAFE,
+        _ if to.holds_cash() => action::PAY_IN,
+        _ => action::PAY_OUT,
+    }
 }
 
 fn stock_action(operation: &StockOperation) -> Text {
@@ -403,6 +416,9 @@ fn cash(event: &Event) -> Option<Money> {
             DrawerEvent::DrawerOpened { float: amount, .. }
             | DrawerEvent::CashMoved { amount, .. }
             | DrawerEvent::TenderDropped { amount, .. }
+            | DrawerEvent::SafeCounted {
+                counted: amount, ..
+            }
             | DrawerEvent::DrawerCounted {
                 counted: amount, ..
             },

@@ -1,4 +1,4 @@
-//! Tests of a day's beginning and end: floats, counts, deposits, recounts and the day that is closed.
+//! Tests of a day's beginning and end: floats, counts, the safe, recounts and the day that is closed.
 
 use std::collections::BTreeMap;
 
@@ -27,10 +27,10 @@ fn lane_accepting_euros(script: &str) -> Lane {
     lane_after(script).with_settings("foreign_cash = [{ currency = 'EUR', rate = '1.25' }]")
 }
 
-/// Compares each day's net debits to the accounts that hold money, and to over and short.
+/// Compares each day's net debits to the accounts that cash moves between.
 #[track_caller]
 fn check(script: &str, expected: &str) {
-    use AccountClass::{Cash, ChangeFund, Checks, OverShort, Safe, Undeposited};
+    use AccountClass::{Bank, Cash, ChangeFund, Checks, OverShort, PaidIn, PaidOut, Safe, Tips};
 
     let mut debits = BTreeMap::new();
     for event in lane_after(script).journal {
@@ -44,7 +44,11 @@ fn check(script: &str, expected: &str) {
     }
 
     debits.retain(|(_, class), debit| {
-        *debit != 0 && [Cash, ChangeFund, Checks, OverShort, Safe, Undeposited].contains(class)
+        *debit != 0
+            && [
+                Bank, Cash, ChangeFund, Checks, OverShort, PaidIn, PaidOut, Safe, Tips,
+            ]
+            .contains(class)
     });
     let mut rows = debits
         .iter()
@@ -53,34 +57,93 @@ fn check(script: &str, expected: &str) {
 }
 
 #[test]
-fn the_deposit_is_the_takings_and_the_float_returns() {
-    let day = "drawer 200 / sell / count 203x1 / close day / z / +24";
+fn a_float_comes_from_the_safe_and_the_takings_go_there() {
+    let three_days = |day: &str| [&format!("{day} / close day / z / +24")[..]; 3].join(" / ");
     check(
-        &[day; 3].join(" / "),
-        "27 undeposited 300, 28 undeposited 300, 29 undeposited 300",
+        &three_days("drawer 200 / sell / count 203x1"),
+        "27 change-fund 20000, 27 safe -19700, 28 safe 300, 29 safe 300",
     );
     check(
-        "drawer 200 / sell / drop 2 / count 201x1",
-        "27 undeposited 300",
+        &three_days("drawer 200 / sell / count 203x1 stays 0"),
+        "27 safe 300, 28 safe 300, 29 safe 300",
     );
+
     check(
-        "drawer 200 / sell / count 203x1 stays 150",
-        "27 change-fund -5000, 27 undeposited 5300",
+        "drawer 200 / count 200x1 / +24 / drawer 500 / count 500x1 stays 200",
+        "27 change-fund 20000, 27 safe -20000",
     );
     check(
         "drawer 200 / drop 150 / count 50x1",
-        "27 change-fund -15000, 27 undeposited 15000",
+        "27 change-fund 5000, 27 safe -5000",
     );
 }
 
 #[test]
-fn a_drawer_is_counted_on_the_day_that_is_closed() {
-    let short = |day| format!("{day} undeposited 200, {day} over-short 100");
-    check("drawer 200 / sell / +19 / count 202x1", &short(27));
-    check("drawer 200 / sell / +27 / drop 1 / count 201x1", &short(27));
-    check("sell / +19 / drawer 200 / count 202x1", &short(27));
+fn every_movement_changes_only_its_source_and_its_destination() {
+    let places = ["drawer", "safe", "bank", "tips", "expense", "income"];
+    let accounts = ["cash", "safe", "bank", "tips", "paid-out", "paid-in"];
+
+    for ((from, source), (to, target)) in itertools::iproduct!(
+        places.into_iter().zip(accounts),
+        places.into_iter().zip(accounts)
+    ) {
+        let mut lane = lane_after("drawer 200");
+        let command = format!("move 7.77 {from} {to} errand");
+        if from == to || !places[..2].iter().any(|own| [from, to].contains(own)) {
+            lane.assert_refusal_says(&command, "two different places");
+            continue;
+        }
+
+        lane.run(&command);
+        let postings = lane.journal.last().unwrap().postings().unwrap().postings;
+        let debits = postings.iter().flat_map(Posting::debits);
+        let debits =
+            BTreeMap::from_iter(debits.map(|(account, debit)| (account.class().name(), debit)));
+        assert_eq!(debits, [(source, -777), (target, 777)].into(), "{command}");
+
+        let register = &lane.register;
+        assert_eq!(
+            register.period.expected_cash_minor(),
+            register.contents.cash_minor,
+            "{command}"
+        );
+    }
+}
+
+#[test]
+fn the_safe_needs_a_manager_and_a_drawer_does_not_need_to_be_open() {
+    for command in ["move 5 safe bank", "move 5 safe expense rent", "safe 100"] {
+        Lane::after("in 102 7391").assert_refusal_says(command, "needs a manager");
+        assert!(!lane_after(command).journal.last().unwrap().opens_drawer());
+    }
+}
+
+#[test]
+fn a_z_report_shows_what_stays_after_the_last_shift() {
+    let lane =
+        lane_after("drawer 200 / sell / count 203x1 / drawer 200 / sell / count 203x1 stays 150");
+    assert_eq!(lane.register.period.cash_stays, 15_000);
+}
+
+#[test]
+fn a_drawer_is_counted_on_the_day_that_it_served() {
+    let short = |day| format!("{day} safe 200, {day} over-short 100");
+    let count = "count 202x1 stays 0";
+    check(&format!("drawer 200 / sell / +19 / {count}"), &short(27));
+    check(
+        "drawer 200 / sell / +27 / drop 1 / count 201x1 stays 0",
+        &short(27),
+    );
+    check(&format!("sell / +19 / drawer 200 / {count}"), &short(27));
     check("drawer 0 / +30 / sell / count 2x1", &short(28));
     check("drawer 0 / close store / sell / count 2x1", &short(28));
+
+    for later in ["+0", "+24", "+168"] {
+        check(
+            &format!("drawer 200 / sell / close store / {later} / count 2020x1 / {count}"),
+            &short(27),
+        );
+    }
 }
 
 #[test]
@@ -133,7 +196,7 @@ fn no_starting_cash_hides_a_shortage() {
     ] {
         check(
             &format!("{night} / {morning} / count 53x1 stays 53"),
-            "28 change-fund -4700, 28 over-short 5000",
+            "27 change-fund 10000, 27 safe -10000, 28 change-fund -4700, 28 over-short 5000",
         );
     }
 
@@ -159,7 +222,7 @@ fn a_manager_recounts_until_the_day_is_closed() {
     let mistyped = "drawer 200 / sell / drop 3 / count 20x100";
     check(
         &format!("{mistyped} / count 20x1 / +20 / count 20x10"),
-        "27 undeposited 300",
+        "27 change-fund 20000, 27 safe -19700",
     );
 
     lane_after(&format!("{mistyped} / out / in 102 7391"))
@@ -171,7 +234,7 @@ fn a_manager_recounts_until_the_day_is_closed() {
 }
 
 #[test]
-fn a_count_after_a_card_sale_does_not_reverse_the_earlier_deposit() {
+fn a_count_after_a_card_sale_does_not_replace_the_earlier_one() {
     let by_card = "scan bread / with card / terminal approves";
     let lane = lane_after(&format!(
         "drawer 200 / sell / count 203x1 / {by_card} / count 200x1"
@@ -179,7 +242,7 @@ fn a_count_after_a_card_sale_does_not_reverse_the_earlier_deposit() {
 
     assert_eq!(lane.register.period.over_short.amount, 0);
     assert_eq!(
-        lane.register.period.counts[&DrawerKey::Cash(money::Currency::USD)].deposit,
+        lane.register.period.counts[&DrawerKey::Cash(money::Currency::USD)].removed,
         300
     );
 }

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use catalog::Reference;
-use ledger::{AuditAction, Fact, OfflineCardRecord};
+use ledger::{AuditAction, Fact, OfflineCardRecord, StoreView, TableError};
 use model::{CardEvent, CardOutcome, CardResult, Event};
 use replica::StoreTime;
 use sync::TopicWatch;
@@ -110,7 +110,7 @@ fn age_ms(core: &Core, record: &OfflineCardRecord) -> u64 {
     (core.clock.wall_ms()).saturating_sub(record.payment.at.unix_ms)
 }
 
-/// Reports overdue payments and posts write-offs, while this lane is the leader.
+/// Reports overdue payments, and posts write-offs and the differences of the safe, while this lane is the leader.
 pub async fn review(register: RegisterHandle) {
     let core = register.sources.core.clone();
     let mut raft = core.replica.watch_status();
@@ -152,22 +152,36 @@ pub async fn review(register: RegisterHandle) {
             tracing::debug!(%error, "failed to report overdue card payments");
         }
 
-        let due = core.tentative.view(|store| {
-            let mut due = store.due_write_offs()?;
-            // The store would quarantine a posting in another currency, and it would stay due forever.
-            due.retain(|it| it.amount.currency() == store.settings().currency);
-            Ok(due)
-        });
-        let due = due.inspect_err(|error| tracing::debug!(%error, "failed to read write-offs"));
+        let due = core.tentative.view(due_postings);
+        let due = due.inspect_err(|error| tracing::debug!(%error, "failed to read due postings"));
         let Ok(due) = due else { continue };
         if is_settled && due.is_empty() {
             entry.await;
-        } else if !due.is_empty()
-            && let Ok(done) = register.submit(Input::WriteOffs(due)).await
-        {
-            register.flush_signal.flush(done.seq);
+        }
+        for input in due {
+            if let Ok(done) = register.submit(input).await {
+                register.flush_signal.flush(done.seq);
+            }
         }
     }
+}
+
+/// Returns the inputs that post what the store's books still lack.
+fn due_postings(store: &StoreView<'_>) -> Result<Vec<Input>, TableError> {
+    let mut inputs = Vec::new();
+
+    let mut write_offs = store.due_write_offs()?;
+    // The store would quarantine a posting in another currency, and it would stay due forever.
+    write_offs.retain(|it| it.amount.currency() == store.settings().currency);
+    if !write_offs.is_empty() {
+        inputs.push(Input::WriteOffs(write_offs));
+    }
+
+    let adjustments = store.due_safe_adjustments()?;
+    if !adjustments.is_empty() {
+        inputs.push(Input::SafeAdjustments(adjustments));
+    }
+    Ok(inputs)
 }
 
 /// Fetches the results of offline card payments while this lane is syncing.

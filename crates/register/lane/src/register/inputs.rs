@@ -31,6 +31,8 @@ pub enum Input {
     },
     /// The losses from offline card payments that are still to be posted.
     WriteOffs(Vec<model::CardWriteOff>),
+    /// The differences that counts of the safe have found, and that are still to be posted.
+    SafeAdjustments(Vec<model::SafeAdjustment>),
     /// Replaces or removes the card terminal. This journals nothing.
     AttachTerminal(Option<Arc<dyn CardTerminal>>),
     /// Authenticates an employee and checks their role, for an action outside the register.
@@ -84,6 +86,7 @@ impl Input {
             Input::Lookup { id } => Some(id),
             Input::Card { .. }
             | Input::WriteOffs(_)
+            | Input::SafeAdjustments(_)
             | Input::AttachTerminal(_)
             | Input::Surrender
             | Input::Duplicate(_)
@@ -123,6 +126,9 @@ impl Input {
             )?,
             Input::WriteOffs(due) => (due.iter())
                 .map(|one| sale::write_off_card(register, one, context))
+                .collect(),
+            Input::SafeAdjustments(due) => (due.iter())
+                .map(|one| sale::adjust_safe(*one, context))
                 .collect(),
             Input::AttachTerminal(_) => Vec::new(),
             Input::Surrender => sale::surrender_sale(register, context),
@@ -189,6 +195,7 @@ impl Input {
             }
             Input::Card { .. }
             | Input::WriteOffs(_)
+            | Input::SafeAdjustments(_)
             | Input::AttachTerminal(_)
             | Input::Surrender
             | Input::Duplicate(_)

@@ -43,7 +43,7 @@ fn a_report_shows_the_count_for_each_currency_and_tender() {
         counts: 1,
         expected,
         counted,
-        deposit: 0,
+        removed: 0,
         dropped,
     };
     let tally = Tally {

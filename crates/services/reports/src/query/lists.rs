@@ -213,11 +213,11 @@ pub fn cash_counts(
 ) -> Result<Vec<CashCountRow>> {
     type Figures = Cbor<(Money, Money, i64, Option<i64>)>;
     let read = |(origin, _is_store, figures, is_replaced): (Origin, bool, Figures, bool)| {
-        let Cbor((expected, counted, over, deposit)) = figures;
-        let (kind, over, deposit) = match deposit {
+        let Cbor((expected, counted, over, removed)) = figures;
+        let (kind, over, removed) = match removed {
             None => (CashCountKind::Opening, over, 0),
             Some(_) if is_replaced => (CashCountKind::Replaced, 0, 0),
-            Some(deposit) => (CashCountKind::Count, over, deposit),
+            Some(removed) => (CashCountKind::Count, over, removed),
         };
         CashCountRow {
             source: origin.to_source(),
@@ -225,7 +225,7 @@ pub fn cash_counts(
             expected,
             counted,
             over_short: Money::from_minor(over, counted.currency()),
-            deposit: Money::from_minor(deposit, counted.currency()),
+            removed: Money::from_minor(removed, counted.currency()),
         }
     };
     let list = Listing::new(

@@ -422,7 +422,7 @@ fn the_drawers_report_keeps_a_replaced_count_and_shows_every_difference() {
         .reports()
         .query(|db, all| reports::cash_counts(db, all, RowRange::ALL));
     let rows = rows.iter().map(|row| {
-        let amounts = [row.counted, row.over_short, row.deposit].map(|amount| amount.minor());
+        let amounts = [row.counted, row.over_short, row.removed].map(|amount| amount.minor());
         (row.kind, row.source.by.as_str(), amounts)
     });
     let expected = [

@@ -1,4 +1,4 @@
-//! The amounts that stores owe their customers.
+//! The amounts that stores owe their customers and staff, and the cash in their safes.
 
 use ledger::StoreLiabilities;
 use maud::html;
@@ -32,6 +32,22 @@ fn cells(cx: &Cx, store: &StoreLiabilities) -> ([DataCell; 5], DataCell) {
     ];
     let cell = |minor| DataCell::money(cx, Money::from_minor(minor, store.currency));
     (minors.map(cell), cell(sum(minors)))
+}
+
+fn cash_table<'a>(cx: &'a Cx, stores: &[StoreLiabilities]) -> DataTable<'a> {
+    let mut table = DataTable::new(cx, "cash", "accounting-safe-and-tips")
+        .column("stock-store")
+        .numeric("accounting-safe")
+        .numeric("accounting-tips");
+    for store in stores {
+        let cell = |minor| DataCell::money(cx, Money::from_minor(minor, store.currency));
+        table.row([
+            DataCell::text(&store.name),
+            cell(store.owed.safe),
+            cell(store.owed.tips),
+        ]);
+    }
+    table
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
@@ -73,6 +89,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let body = html! {
         (cx.missing_notices(shown, shown)?)
         section.card { .toolbar { (form::filters(cx, &[], filter)) } (table) }
+        (cx.card("accounting-safe-and-tips", cash_table(cx, &stores)))
+        (cx.hint("accounting-safe-hint"))
     };
     section(cx, html! {}, body)
 }

@@ -208,7 +208,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
         .optional_numeric("reports-expected")
         .optional_numeric("reports-counted")
         .numeric("reports-difference")
-        .numeric("reports-deposit");
+        .numeric("reports-to-safe");
 
     for row in &rows {
         let lane = t!(cx, "reports-lane-number", number = row.source.lane_number);
@@ -234,7 +234,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
                 0 => DataCell::money(cx, row.over_short),
                 1.. => marked(Tint::Warn),
             },
-            DataCell::money(cx, row.deposit),
+            DataCell::money(cx, row.removed),
         ]);
     }
 
@@ -244,13 +244,13 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
             .iter()
             .filter(|row| row.counted.currency() == selection.currency);
         let difference = selection.sum(own.clone().map(|row| row.over_short));
-        let deposit = selection.sum(own.map(|row| row.deposit));
-        let sums = [difference, deposit].map(|sum| DataCell::money(cx, sum));
+        let removed = selection.sum(own.map(|row| row.removed));
+        let sums = [difference, removed].map(|sum| DataCell::money(cx, sum));
         table.total("reports-total", chain(vec![DataCell::default(); 4], sums));
     }
 
     let body = html! { (table) small.report-note { (t!(cx, "reports-drawers-note")) } };
-    // The payments and their tips are needed to reconcile the deposit.
+    // The payments and their tips are needed to reconcile the cash.
     Ok(html! { (cx.card(title, body)) (tenders(selection)?) })
 }
 

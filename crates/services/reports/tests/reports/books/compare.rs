@@ -101,10 +101,12 @@ const CASH: &[Column<Tally>] = &[
     ("paid out", |it| it.paid_out.amount, |sums| sums[PaidOut]),
     ("over", |it| it.over_short.amount, |sums| sums[OverShort]),
     ("tips", |it| it.tips.amount, |sums| sums[Tips]),
+    ("loans", |it| it.loans.amount, |sums| sums[Loans]),
+    ("tips paid", |it| it.tips_paid.amount, |sums| sums[TipsPaid]),
     (
-        "deposit",
-        |it| it.counts.values().map(|count| count.deposit).sum(),
-        |sums| sums[Deposit],
+        "to the safe",
+        |it| it.counts.values().map(|count| count.removed).sum(),
+        |sums| sums[Removed],
     ),
 ];
 
@@ -200,14 +202,15 @@ fn debits(note: &Note) -> Vec<(&'static str, i64)> {
             Purchases => vec![("accrued-purchases", -amount)],
             Shrinkage => vec![("shrinkage", amount)],
             Shipped => vec![("other-store", amount)],
-            OpeningStock => vec![("opening-balances", -amount)],
+            OpeningStock | OpeningCash => vec![("opening-balances", -amount)],
             Drawers => vec![("cash", amount)],
             Safe => vec![("safe", amount)],
             ChangeFund => vec![("change-fund", amount)],
-            Deposit => vec![("undeposited", amount)],
-            OverShort => vec![("over-short", -amount)],
-            PaidIn => vec![("paid-in", -amount)],
-            PaidOut => vec![("paid-out", amount)],
+            Bank => vec![("bank", amount)],
+            OverShort | SafeOverShort => vec![("over-short", -amount)],
+            Income => vec![("paid-in", -amount)],
+            Expenses => vec![("paid-out", amount)],
+            TipsSettled => vec![("tips", amount)],
             _ => Vec::new(),
         });
     debits.collect()
@@ -332,6 +335,11 @@ impl Differences {
         let unspent = books.sum(|_| true)[GiftCardsSold] - spent;
         let owed = view.liabilities().unwrap().gift_cards;
         self.compare_amounts("the balance of gift cards", owed, unspent);
+
+        let all = books.sum(|_| true);
+        let balances = view.liabilities().unwrap();
+        self.compare_amounts("the safe", balances.safe, all[Safe]);
+        self.compare_amounts("the tips owed", balances.tips, all[Tips] - all[TipsSettled]);
 
         let mut inventory = 0;
         for (day, sums) in books.days() {
@@ -557,7 +565,7 @@ impl Differences {
             &books.sums_by(|note| Some(format!("{} {}", note.at.day, note.at.register))),
             &[
                 ("over", |it| it.over_short.minor(), |sums| sums[OverShort]),
-                ("deposit", |it| it.deposit.minor(), |sums| sums[Deposit]),
+                ("to the safe", |it| it.removed.minor(), |sums| sums[Removed]),
             ],
         );
 

@@ -13,7 +13,9 @@ use jiff::civil::{Date, date};
 
 use model::format_milli;
 use money::{Currency, Rate, Unit};
-use oracle::{At, Bookkeeper, DeliveryId, Line, Origin, Payment, Receipt, Sums, Tax, UnitCost};
+use oracle::{
+    At, Bookkeeper, DeliveryId, Line, Origin, Payment, Place, Receipt, Sums, Tax, UnitCost,
+};
 use testkit::journals::{self, usd};
 
 use super::compare::Differences;
@@ -174,8 +176,7 @@ struct Desk {
     drawer_day: Option<Date>,
     is_confirmed: bool,
     float: i64,
-    /// The latest day that this register knows to be closed.
-    closed: Option<Date>,
+
     /// The first note that its next Z report covers.
     period_start: usize,
 }
@@ -292,10 +293,10 @@ impl Month {
         }
     }
 
-    /// Returns the place of a drawer's count. A closed day takes nothing more.
+    /// Returns the place of a drawer's count.
     fn at_drawer(&mut self, register: u32) -> At {
-        let desk = self.desk(register);
-        let day = desk.drawer_day.filter(|day| Some(*day) > desk.closed);
+        let day = self.desk(register).drawer_day;
+
         At {
             day: day.unwrap_or(self.today).to_string(),
             ..self.at(register)
@@ -323,8 +324,11 @@ impl Month {
                 27..62 | 77..90 => self.work_on_stock(register, product),
                 62..72 => self.move_cash(register),
                 72..77 => self.toggle_partition(register),
+                90..94 => self.move_cash(register),
+                94..98 => self.count_safe(register),
                 _ => {}
             }
+            REGISTERS.into_iter().for_each(|it| self.store.lead(it));
         }
     }
 
@@ -345,18 +349,22 @@ impl Month {
 
         let stayed = self.books.cash_in_drawer(register);
         self.desk(register).drawer_day = Some(self.today);
-        if !is_first_day && self.chance(20) {
+        if stayed > 0 && self.chance(20) {
             self.desk(register).float = stayed;
             return;
         }
 
-        let found = if is_first_day {
-            FLOAT
-        } else {
-            self.slightly_off(stayed)
+        // A drawer that was emptied gets its float from the safe, and a busy day needs a larger one.
+        let (missing, from_safe) = match self.rng.u32(0..10) {
+            _ if stayed == 0 => (0, FLOAT),
+            0 | 1 => (self.rng.i64(0..1000).min(stayed - 1), 0),
+            2 => (0, FLOAT / 2),
+            _ => (0, 0),
         };
+        let found = stayed - missing + from_safe;
         self.store.run(register, &format!("drawer {}", usd(found)));
-        self.books.open_drawer(&self.at(register), found);
+        self.books
+            .open_drawer(&self.at(register), missing, from_safe);
         self.desk(register).float = found;
         self.desk(register).is_confirmed = true;
     }
@@ -376,13 +384,7 @@ impl Month {
         }
 
         self.store.reunite(register);
-
-        self.share_closes();
-    }
-
-    fn share_closes(&mut self) {
-        let closed = self.desks[0].closed.max(self.desks[1].closed);
-        self.desks.iter_mut().for_each(|desk| desk.closed = closed);
+        self.store.lead(register);
     }
 
     /// Returns whether a register may deal with something that `owner` recorded.
@@ -670,26 +672,43 @@ impl Month {
     }
 
     fn move_cash(&mut self, register: u32) {
+        use Place::*;
+
+        let own = [Drawer, Safe][self.rng.usize(0..2)];
+        let other = [Drawer, Safe, Bank, Tips, Expense, Income][self.rng.usize(0..6)];
+        let (from, to) = if self.chance(70) {
+            (own, other)
+        } else {
+            (other, own)
+        };
+
         let minor = self.rng.i64(1..5000);
-        if !self.desk(register).is_confirmed || minor > self.books.cash_in_drawer(register) {
+        let can_use_drawer =
+            self.desk(register).is_confirmed && minor <= self.books.cash_in_drawer(register);
+        if from == to || ([from, to].contains(&Drawer) && !can_use_drawer) {
             return;
         }
 
-        let at = self.at(register);
         let text = usd(minor);
-        match self.rng.u32(0..4) {
-            0 => {
-                self.store.run(register, &format!("pay in {text} change"));
-                self.books.pay_in(&at, minor);
-            }
-            1 => {
-                self.store.run(register, &format!("pay out {text} stamps"));
-                self.books.pay_out(&at, minor);
-            }
-            _ => {
-                self.store.run(register, &format!("drop {text}"));
-                self.books.drop_to_safe(&at, minor);
-            }
+        let command = match (from, to) {
+            (Income, Drawer) => format!("pay in {text} commission"),
+            (Drawer, Expense) => format!("pay out {text} stamps"),
+            (Drawer, Safe) => format!("drop {text}"),
+            _ => format!("move {text} {from:?} {to:?} errand").to_lowercase(),
+        };
+        self.store.run(register, &command);
+        self.books.carry(&self.at(register), from, to, minor);
+    }
+
+    /// Counts the safe, which during a partition holds cash that the register has not heard of.
+    fn count_safe(&mut self, register: u32) {
+        let counted = self.slightly_off(self.books.cash_in_safe());
+        for typed in [counted * 10, counted]
+            .into_iter()
+            .skip(usize::from(self.chance(80)))
+        {
+            self.store.run(register, &format!("safe {}", usd(typed)));
+            self.books.count_safe(&self.at(register), typed);
         }
     }
 
@@ -698,7 +717,7 @@ impl Month {
         let mut text = format!("count {}x1", usd(counted));
         let mut stays = self.desk(register).float;
         if self.chance(30) {
-            stays = self.rng.i64(100..300) * 100;
+            stays = self.rng.i64(-200..300).max(0) * 100;
             text += &format!(" stays {}", usd(stays));
         }
 
@@ -737,7 +756,7 @@ impl Month {
         }
 
         for register in REGISTERS {
-            if is_last || self.chance(85) {
+            if is_last || self.chance(75) {
                 self.close_register(register);
             }
         }
@@ -745,6 +764,13 @@ impl Month {
             let is_in_charge = register == closer || self.store.is_partitioned();
             if is_in_charge && (is_last || self.chance(75)) {
                 self.close_store(register);
+            }
+        }
+
+        // A drawer may still be counted after the store has closed its day.
+        for register in REGISTERS {
+            if self.desk(register).drawer_day.is_some() && self.chance(50) {
+                self.close_register(register);
             }
         }
     }
@@ -775,11 +801,6 @@ impl Month {
                 });
                 self.closes.insert(day, known);
             }
-        }
-
-        self.desk(register).closed = Some(self.today);
-        if !self.store.is_partitioned() {
-            self.share_closes();
         }
     }
 }

@@ -136,6 +136,18 @@ impl Store {
         ledger::apply(&mut self.sides[side], self.index, &ingest).unwrap();
     }
 
+    /// Posts what the register's side of the store still lacks, as its leader does.
+    pub fn lead(&mut self, register: u32) {
+        let due = self.view(register).due_safe_adjustments().unwrap();
+        if !due.is_empty() {
+            self.decide(register, &format!("posts {due:?}"), |_, context| {
+                Ok(Vec::from_iter(
+                    due.iter().map(|one| sale::adjust_safe(*one, context)),
+                ))
+            });
+        }
+    }
+
     fn write(&mut self, register: u32, fact: Fact) {
         let hlc = Hlc {
             wall_ms: self.now.unix_ms,

@@ -258,9 +258,9 @@ fn hledger_computes_the_same_figures_from_the_export() {
             received("cash") + over,
         ),
         (
-            "deposits",
-            sum(&["1030"]),
-            counts.iter().map(|row| row.deposit.minor()).sum(),
+            "the safe",
+            sum(&["1020"]) + sum(&["1010"]),
+            counts.iter().map(|row| row.removed.minor()).sum(),
         ),
         ("over and short", -sum(&["6100"]), over),
         (
