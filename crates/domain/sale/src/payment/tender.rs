@@ -481,7 +481,16 @@ impl Decider<'_> {
         let exact = refunds
             .as_ref()
             .map_or(left, |plan| -plan.default_amount(&TenderKind::Cash));
-        let to_pay = catalog::round_to_cash(exact, paying.settings.cash_rounding_minor);
+        let step = paying.settings.cash_rounding_minor;
+        let round = |exact: Money| {
+            if !exact.is_negative() {
+                return catalog::round_to_cash(exact, step);
+            }
+            let owed = exact - portions::unpaid_rounding(&paying.cart, step, self.ctx);
+            min_amount(catalog::round_to_cash(owed, step), self.money(0))
+        };
+
+        let to_pay = round(exact);
         let amount = match amount {
             None => to_pay,
             Some(text) => {
@@ -489,11 +498,7 @@ impl Decider<'_> {
                 if left.is_negative() { -given } else { given }
             }
         };
-        check_cash(
-            amount,
-            catalog::round_to_cash(left, paying.settings.cash_rounding_minor),
-            to_pay,
-        )?;
+        check_cash(amount, round(left), to_pay)?;
 
         let settles = amount == to_pay || (refunds.is_none() && amount > to_pay);
         match refunds {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 use model::{AccountClass, DrawerKey, Posting};
 use testkit::assert_refused;
+use testkit::journals::usd;
 
 use crate::fixture::Lane;
 
@@ -142,6 +143,25 @@ fn a_drawer_is_counted_on_the_day_that_it_served() {
         check(
             &format!("drawer 200 / sell / close store / {later} / count 2020x1 / {count}"),
             &short(27),
+        );
+    }
+}
+
+#[test]
+fn the_cash_refunds_of_a_receipt_are_rounded_as_a_whole() {
+    for (step, price) in itertools::iproduct!([5, 10], [1, 101, 102, 103, 104, 105, 108]) {
+        let mut lane =
+            lane_after("drawer 200").with_settings(&format!("cash_rounding_minor = {step}"));
+        lane.item_mut("bread").price = usd(price);
+
+        lane.run("scan bread x 20 / cash");
+        for _ in 0..20 {
+            lane.run("return 3-000001 1 x 1 / cash");
+            assert_eq!(lane.register.contents.cash_minor % step, 0);
+        }
+        assert_eq!(
+            lane.register.contents.cash_minor, 20_000,
+            "{price} in steps of {step}"
         );
     }
 }
