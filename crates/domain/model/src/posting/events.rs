@@ -8,8 +8,8 @@ use money::{Currency, Money};
 
 use super::{Account, DatedPostings, Posting};
 use crate::{
-    BusinessDay, CardEvent, CardPayment, Cart, CashPlace, DrawerEvent, Event, Figures, Line,
-    OpeningBalance, Receipt, SaleEvent, Tender, TenderLocation,
+    BusinessDay, CardEvent, CardPayment, Cart, CashPlace, DrawerEvent, DrawerKey, Event, Figures,
+    Line, OpeningBalance, Receipt, SaleEvent, Tender, TenderLocation,
 };
 
 /// A list of postings under construction.
@@ -30,8 +30,14 @@ impl Postings {
             .push(Posting::new(holder.clone(), tender.account(), minor));
         if let Some((key, face)) = tender.drawer_item() {
             let from = Account::FaceValue(key.clone());
+            // The issuer of a voucher owes its face value, even if the sale has used less.
+            if let DrawerKey::Paper(_) = key {
+                let unused = face.minor().saturating_sub(tender.amount().minor());
+                self.add(Account::PaidIn, tender.account(), unused);
+            }
             self.add(from, Account::DrawerItems(key), face.minor());
         }
+
         if let Some((customer, points)) = tender.points() {
             let account = Account::Points(customer.clone());
             self.add(Account::PointsIssued, account, points);

@@ -167,6 +167,14 @@ fn the_cash_refunds_of_a_receipt_are_rounded_as_a_whole() {
 }
 
 #[test]
+fn a_missing_voucher_is_short_by_what_it_was_booked_at() {
+    check(
+        "drawer 0 / scan bread / with voucher V1 5 / count",
+        "27 paid-in -200, 27 over-short 500",
+    );
+}
+
+#[test]
 fn a_missing_check_is_short() {
     let paid = "drawer 0 / scan bread / with check 1001";
     check(&format!("{paid} / count"), "27 over-short 300");
