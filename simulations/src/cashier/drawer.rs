@@ -238,6 +238,7 @@ impl SimCashier {
         if self.store.running_lanes().len() == 1 {
             // This lane may lack the receipts of one that it has not met today.
             self.provoke(ExceptionKind::LateReceipts);
+            self.provoke(ExceptionKind::ClosedTwice);
             let close = DrawerCommand::CloseStore { day: None };
             let close = with_approval(MANAGER_ID, close);
             match self.send_command(close.clone()).await {

@@ -850,6 +850,7 @@ headline-stock-conflict = Zwei Kassen haben dieselbe Bestandsbuchung geändert
 headline-stock-below-zero = Das letzte Stück wurde doppelt verkauft
 headline-record-conflict = Zentrale und Filiale haben dasselbe geändert
 headline-late-receipts = Nach dem Tagesabschluss kamen noch Bons
+headline-closed-twice = Ein Tag wurde an zwei Kassen abgeschlossen
 headline-restored = Die Filiale wurde wiederhergestellt
 headline-update-failed = Ein Update ist fehlgeschlagen
 headline-clock-wrong = Die Uhr einer Kasse geht falsch

@@ -874,6 +874,7 @@ headline-stock-conflict = Two registers changed the same stock entry
 headline-stock-below-zero = The last unit was sold twice
 headline-record-conflict = Head office and the store both made a change
 headline-late-receipts = Receipts arrived after the day was closed
+headline-closed-twice = A day was closed at two registers
 headline-restored = The store was restored from a backup
 headline-update-failed = An update failed
 headline-clock-wrong = A register's clock is wrong

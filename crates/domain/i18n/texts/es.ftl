@@ -850,6 +850,7 @@ headline-stock-conflict = Dos cajas cambiaron el mismo registro de inventario
 headline-stock-below-zero = La última unidad se vendió dos veces
 headline-record-conflict = La central y la tienda cambiaron lo mismo
 headline-late-receipts = Llegaron tickets después del cierre
+headline-closed-twice = Un día se cerró en dos cajas
 headline-restored = La tienda se restauró desde una copia
 headline-update-failed = Falló una actualización
 headline-clock-wrong = El reloj de una caja va mal

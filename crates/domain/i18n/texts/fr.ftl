@@ -850,6 +850,7 @@ headline-stock-conflict = Deux caisses ont modifié la même saisie de stock
 headline-stock-below-zero = Le dernier exemplaire a été vendu deux fois
 headline-record-conflict = Le siège et le magasin ont modifié la même chose
 headline-late-receipts = Des tickets sont arrivés après la clôture
+headline-closed-twice = Une journée a été clôturée sur deux caisses
 headline-restored = Le magasin a été restauré
 headline-update-failed = Une mise à jour a échoué
 headline-clock-wrong = L'horloge d'une caisse est fausse

@@ -21,6 +21,7 @@ const SETTLED_KINDS: &[ExceptionKind] = &[
     ExceptionKind::CreditOverspent,
     ExceptionKind::CustomerConflict,
     ExceptionKind::LateReceipts,
+    ExceptionKind::ClosedTwice,
     ExceptionKind::OfferOverLimit,
     ExceptionKind::PinRecovered,
     ExceptionKind::ReservationsStranded,
@@ -178,6 +179,7 @@ impl SimCashier {
         self.store.liveness.record_day_closed();
 
         self.provoke(ExceptionKind::LateReceipts);
+        self.provoke(ExceptionKind::ClosedTwice);
         let close = approved("close-store", json!({}));
         self.try_unless(close, |it| matches!(it, Refusal::StoreClosed { .. }))
             .await;

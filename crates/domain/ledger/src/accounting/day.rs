@@ -95,7 +95,7 @@ impl Rules<'_> {
                 first: self.lane_number(first.closed_on)?,
                 second: self.lane_number(entry.lane)?,
             };
-            return self.raise_conflict(ExceptionKind::LateReceipts, day, entry.id(), twice.note());
+            return self.raise_conflict(ExceptionKind::ClosedTwice, day, entry.id(), twice.note());
         }
 
         self.put_row(Table::StoreDay, day.to_string(), record)?;

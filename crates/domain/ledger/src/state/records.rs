@@ -348,6 +348,8 @@ pub enum ExceptionKind {
     RecordConflict,
     /// Receipts arrived for a business day that was already closed, so its Z report does not include them.
     LateReceipts,
+    /// Two lanes that could not reach each other closed the same business day.
+    ClosedTwice,
     /// A lane's system clock is wrong, so the lane uses the store's time instead.
     ClockWrong,
     /// A lane refused a release, or rolled it back.

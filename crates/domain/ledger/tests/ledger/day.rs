@@ -176,7 +176,8 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
         [(1, 597), (1, 398)]
     );
     // There is one exception for each lane's late receipts, and one for the second close.
-    assert_eq!(raised_count(&store, ExceptionKind::LateReceipts), 3);
+    assert_eq!(raised_count(&store, ExceptionKind::LateReceipts), 2);
+    assert_eq!(raised_count(&store, ExceptionKind::ClosedTwice), 1);
 }
 
 #[test]
