@@ -205,9 +205,10 @@ impl Decider<'_> {
 
         let today = by_clock(self.ctx);
         let unclosed = unclosed_day(self.register, self.now, &self.settings(), self.queries);
+        let counted = self.register.last_count.as_ref().map(|count| count.day);
         // Closing cannot be undone, so a repeated command is refused instead of ending the day that has just begun.
         let default = unclosed
-            .or(last_sale_day(self.register))
+            .or(last_sale_day(self.register).max(counted))
             .map_or(today, |day| day.min(today));
         let day = day.map_or(Ok(default), parse_day)?;
 

@@ -282,6 +282,10 @@ fn closing_the_store_ends_the_day_that_was_traded_and_forgotten_ones() {
         ("sell / +27 / close day / z", "27"),
         ("sell / +27 / drawer 0 / count / close day / z", "27"),
         ("sell / z / +75", "27"),
+        (
+            "sell / close day / z / close store / +24 / drawer 0 / count / close day / z",
+            "27 28",
+        ),
         ("sell / +24 / sell / +24 / sell / +10", "27 28 29"),
         ("sell / +24 / sell / +19 / sell", "27 28"),
     ] {
