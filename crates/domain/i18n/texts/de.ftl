@@ -789,6 +789,7 @@ terminal-approved = das Terminal hat { $amount } genehmigt
 terminal-in-progress = das Terminal arbeitet noch daran
 terminal-unknown-reader = das Terminal, das die Karte gelesen hat, ist unbekannt
 terminal-over-offline-limit = die Filiale hat ihr Limit für Offline-Kartenzahlungen erreicht, daher wurde diese Zahlung storniert: bitten Sie um eine andere Zahlungsart
+terminal-offline-needs-approval = die Karte konnte nicht geprüft werden, und so viel Guthaben oder Bargeld braucht dann einen Manager, daher wurde diese Zahlung storniert: mit einem Manager erneut versuchen oder um eine andere Zahlungsart bitten
 terminal-canceled = am Terminal abgebrochen
 terminal-busy = das Terminal ist beschäftigt
 terminal-hardware-fault = das Terminal hat eine Hardwarestörung

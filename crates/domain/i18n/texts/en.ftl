@@ -812,6 +812,7 @@ terminal-approved = the terminal approved { $amount }
 terminal-in-progress = the terminal is still processing
 terminal-unknown-reader = the terminal that read the card is unknown
 terminal-over-offline-limit = the store has reached its limit for offline card payments, so this payment was canceled: ask for another way to pay
+terminal-offline-needs-approval = the card could not be verified, and this much in gift cards or cash back then needs a manager, so this payment was canceled: try again with a manager, or ask for another way to pay
 terminal-canceled = canceled at the terminal
     .gb = cancelled at the terminal
 terminal-busy = the terminal is busy

@@ -789,6 +789,7 @@ terminal-approved = el datáfono aceptó { $amount }
 terminal-in-progress = el datáfono sigue procesando el pago
 terminal-unknown-reader = se desconoce qué datáfono leyó la tarjeta
 terminal-over-offline-limit = la tienda alcanzó su límite de pagos con tarjeta sin conexión, por lo que se anuló este pago: pida otra forma de pago
+terminal-offline-needs-approval = no se pudo verificar la tarjeta, y este importe en tarjetas regalo o efectivo requiere entonces un gerente, por lo que se canceló el pago: repítalo con un gerente o pida otra forma de pago
 terminal-canceled = cancelado en el datáfono
 terminal-busy = el datáfono está ocupado
 terminal-hardware-fault = el datáfono tiene una avería

@@ -789,6 +789,7 @@ terminal-approved = le terminal a accepté { $amount }
 terminal-in-progress = le terminal traite encore le paiement
 terminal-unknown-reader = le terminal qui a lu la carte est inconnu
 terminal-over-offline-limit = le magasin a atteint son plafond de paiements par carte hors ligne, ce paiement a donc été annulé : demandez un autre moyen de paiement
+terminal-offline-needs-approval = la carte n’a pas pu être vérifiée, et un tel montant en cartes cadeaux ou en espèces exige alors un responsable ; ce paiement a donc été annulé : réessayez avec un responsable, ou demandez un autre moyen de paiement
 terminal-canceled = annulé sur le terminal
 terminal-busy = le terminal est occupé
 terminal-hardware-fault = le terminal a une panne matérielle

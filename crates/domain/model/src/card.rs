@@ -406,6 +406,11 @@ impl Receipt {
 }
 
 impl Tender {
+    /// Whether the store knows that this tender is worth its amount.
+    pub fn is_verified(&self) -> bool {
+        self.kind().properties().is_verifiable && !self.is_approved_offline()
+    }
+
     /// Whether this is a card payment, not a refund, that the terminal approved without the acquirer.
     pub fn is_approved_offline(&self) -> bool {
         !self.amount().is_negative() && self.card().is_some_and(|card| card.approval.offline)

@@ -342,7 +342,7 @@ impl Receipt {
         let mut cash = self.change.minor().saturating_neg();
         for (number, tender) in (1..).zip(&self.tenders) {
             let minor = tender.amount().minor();
-            let is_unverified = !tender.kind().properties().is_verifiable;
+            let is_unverified = !tender.is_verified();
             match self.origin(number, tender) {
                 FundOrigin::Cash if !is_unverified => cash = cash.saturating_add(minor),
                 origin => funds.push(Fund {

@@ -1,4 +1,5 @@
-//! Unverified value: value that a cashier could make up, such as a bottle return, a check or a voucher.
+//! Unverified value: value that a cashier could make up, such as a bottle return, a check, a voucher, or a card
+//! payment that was approved offline.
 //!
 //! Unverified value that enters a receipt either pays for items, goes back to an unverified tender, or becomes
 //! cash or a balance. Only the last case is limited. The items' funding keeps the mark
@@ -6,7 +7,9 @@
 
 use catalog::EmployeeId;
 
-use crate::{Fund, Receipt};
+use money::Money;
+
+use crate::{Fund, FundOrigin, Receipt};
 
 /// Returns the key of a cashier's daily sum of [`Receipt::unverified_minor`], for use with
 /// `sale::StoreQueries::daily_total_minor`.
@@ -23,24 +26,37 @@ pub fn sum_unverified<'a>(funds: impl IntoIterator<Item = &'a Fund>) -> i64 {
 impl Receipt {
     /// Returns the unverified value that this receipt turned into cash or a balance, in minor units.
     pub fn unverified_minor(&self) -> i64 {
-        let tenders = self
-            .tenders
-            .iter()
-            .filter(|tender| !tender.kind().properties().is_verifiable);
-        let mut entered = tenders.fold(0_i64, |sum, tender| {
-            sum.saturating_add(tender.amount().minor())
-        });
+        let mut entered = 0_i64;
+        let mut refunded_to_cards = 0_i64;
+        for tender in &self.tenders {
+            let minor = tender.amount().minor();
+            if !tender.is_verified() {
+                let cash_back = tender.cash_back().map_or(0, Money::minor);
+                entered = entered.saturating_add(minor).saturating_add(cash_back);
+            } else if tender.card().is_some() && minor < 0 {
+                refunded_to_cards = refunded_to_cards.saturating_sub(minor);
+            }
+        }
 
+        let mut brought_by_cards = 0_i64;
         for line in &self.lines {
             if let Some(returned) = &line.detail.returned {
                 // A void charges again for the bottles that its receipt took back.
                 let charged_again = line.refund_minor().min(0);
-                let brought = sum_unverified(&returned.funding.funds);
+                let funds = &returned.funding.funds;
                 entered = entered
-                    .saturating_add(brought)
+                    .saturating_add(sum_unverified(funds))
                     .saturating_add(charged_again);
+
+                let cards = funds
+                    .iter()
+                    .filter(|fund| matches!(fund.origin, FundOrigin::Card(_)));
+                brought_by_cards = brought_by_cards.saturating_add(sum_unverified(cards));
             }
         }
+
+        // An offline payment that goes back to its card becomes neither cash nor a balance.
+        entered = entered.saturating_sub(brought_by_cards.min(refunded_to_cards));
         if entered <= 0 {
             return 0;
         }

@@ -95,9 +95,13 @@ impl Decider<'_> {
             self.charge_operation(&paying, tip, amount)?
         };
 
-        paying.check_unverified(&[], self)?;
+        let mut request = self.card_request(paying.cart.id, terminal, operation);
+        request.by = self.operator.id();
 
-        let request = self.card_request(paying.cart.id, terminal, operation);
+        // While the terminal is offline, any approval is asked for now instead of having the payment reversed.
+        let expected = offline::expected_tender(self.register, &request);
+        paying.check_unverified(expected.as_slice(), self)?;
+
         paying
             .events
             .push(Event::Card(CardEvent::CardRequested { request }));

@@ -4,14 +4,21 @@
 //! from the approval, so it enforces the limit ([`catalog::OfflineCards`]) afterward: it reserves the amount, or
 //! else has the terminal reverse the approval ([`CardOperation::Reject`]) before it pays for anything. An
 //! approval that cannot be reversed stands, and the store raises an exception.
+//!
+//! Such a payment is also unverified value, so it is reversed in the same way if it would load a gift card beyond the
+//! cashier's limit for that.
 
 use catalog::Settings;
-use model::{CardOperation, CardPayment, CardRequest, Cart, Refusal, Register, Tender};
+use model::{
+    CardApproval, CardOperation, CardPayment, CardRequest, CardTransaction, Cart, Refusal,
+    Register, Tender,
+};
 use money::Money;
 
 use crate::payment::card::{follow_up_request, paid};
 use crate::reservations::gate;
-use crate::{Context, Decision, Result};
+use crate::session::employees::Operator;
+use crate::{Context, Decider, Decision, Result};
 
 /// Lets an offline approval pay `amount` toward the open sale, or reverses it if it exceeds the limit.
 pub(super) fn accept_or_reject(
@@ -23,19 +30,17 @@ pub(super) fn accept_or_reject(
 ) -> Decision {
     debug_assert!(card.approval.offline, "only offline approvals are limited");
 
+    let tender = Tender::Card {
+        amount,
+        card: card.clone(),
+    };
+    let needs_approval = needs_approval(register, request, &tender, ctx);
+
     // The reservation enforces the limit across lanes. This check covers every payment that this lane knows of,
     // even while it cannot reach the others.
-    if card.approval.amount.minor()
-        <= allowance_minor(
-            register,
-            &ctx.settings(),
-            ctx.queries.offline_exposure().minor,
-        )
-    {
-        let tender = Tender::Card {
-            amount,
-            card: card.clone(),
-        };
+    let exposure = ctx.queries.offline_exposure();
+    let allowance = allowance_minor(register, &ctx.settings(), exposure.minor);
+    if card.approval.amount.minor() <= allowance && !needs_approval {
         let events = paid(register, request, tender, ctx)?;
         let ctx = &ctx.with_daily_risk(register);
         if let Ok(events) = gate::reserve_resources(register, events, ctx) {
@@ -49,13 +54,63 @@ pub(super) fn accept_or_reject(
     }
 
     let language = ctx.settings().language;
-    let reason = i18n::terminal::OVER_OFFLINE_LIMIT.localize(language);
+    let reason = if needs_approval {
+        i18n::terminal::OFFLINE_NEEDS_APPROVAL
+    } else {
+        i18n::terminal::OVER_OFFLINE_LIMIT
+    };
     let operation = CardOperation::Reject {
         amount,
         card,
-        reason: reason.to_owned(),
+        reason: reason.localize(language).to_owned(),
     };
     Ok(vec![follow_up_request(register, request, operation, ctx)])
+}
+
+/// Whether an offline payment exceeds the limit on unverified value, which the employee who requested it may not lift.
+fn needs_approval(
+    register: &Register,
+    request: &CardRequest,
+    tender: &Tender,
+    ctx: &Context<'_>,
+) -> bool {
+    let Some(cashier) = &register.cashier else {
+        return false;
+    };
+
+    let requester = ctx.reference.employee(&request.by);
+    let operator =
+        Operator::assuming_approval(cashier, requester.map_or(cashier.role, |it| it.role));
+    let checked = Decider::new(register, &operator, ctx).check_approved_tender(tender);
+    matches!(checked, Err(Refusal::NotAllowed { .. }))
+}
+
+/// Returns the tender that a payment will become, if the terminal is known to be offline.
+pub(super) fn expected_tender(register: &Register, request: &CardRequest) -> Option<Tender> {
+    let CardOperation::Pay { amount, .. } = request.operation else {
+        return None;
+    };
+
+    let transaction = CardTransaction {
+        id: String::new(),
+        time: String::new(),
+    };
+    let card = Box::new(CardPayment {
+        number: request.number,
+        reference: request.reference.clone(),
+        terminal: request.terminal.clone(),
+        route: None,
+        approval: CardApproval {
+            offline: true,
+            ..CardApproval::new(amount, transaction)
+        },
+        refund_of: None,
+        over_limit: false,
+    });
+    register
+        .cards
+        .is_offline
+        .then_some(Tender::Card { amount, card })
 }
 
 /// Returns what is left of the limit while a register's terminal is offline, and otherwise `None`. `exposure_minor` is

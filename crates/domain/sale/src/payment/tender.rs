@@ -294,9 +294,7 @@ impl<'a> PaymentState<'a> {
     /// Checks the limit on unverified value for the sale as it stands after the `added` tenders.
     pub fn check_unverified(&mut self, added: &[Tender], decider: &Decider<'_>) -> Result {
         let tenders = [&self.cart.tenders, added].concat();
-        let is_verified = tenders
-            .iter()
-            .all(|tender| tender.kind().properties().is_verifiable);
+        let is_verified = tenders.iter().all(Tender::is_verified);
         if is_verified && sum_unverified(&portions::brought(self.cart.live_lines())) == 0 {
             return Ok(());
         }
@@ -459,6 +457,13 @@ impl Decider<'_> {
         }
 
         cart.map_or(Ok(()), crate::cart::refused_scans::check_none)
+    }
+
+    /// Checks the limit on unverified value for a tender that the terminal has approved.
+    pub fn check_approved_tender(&self, tender: &Tender) -> Result {
+        let mut paying =
+            PaymentState::in_progress(self.register, self.ctx).ok_or(Refusal::NotPaying)?;
+        paying.check_unverified(std::slice::from_ref(tender), self)
     }
 
     /// Applies tenders that were already accepted, without rechecking them, and completes the sale if it is fully
