@@ -106,6 +106,8 @@ fn write_off(amount: Money, at: LocalTime) -> Fact {
         write_off: CardWriteOff {
             reference: MARK.to_owned(),
             terminal: MARK.to_owned(),
+            paid_on: long_ago.business_day(),
+            resolved_minor: 0,
             amount,
         },
         day: long_ago.business_day(),

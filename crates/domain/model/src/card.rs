@@ -7,7 +7,9 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{CartId, InheritedCardRequest, LocalTime, Receipt, ReceiptId, Tender, truncate_text};
+use crate::{
+    BusinessDay, CartId, InheritedCardRequest, LocalTime, Receipt, ReceiptId, Tender, truncate_text,
+};
 
 /// The maximum number of deferred card requests that the lane keeps retrying. Older requests are left to
 /// manual review.
@@ -385,6 +387,7 @@ pub struct OfflineCardPayment {
     pub card: CardPayment,
     /// The time of the sale.
     pub at: LocalTime,
+    pub day: BusinessDay,
 }
 
 impl Receipt {
@@ -400,6 +403,7 @@ impl Receipt {
                 },
                 card: paid.card()?.clone(),
                 at: self.priced_at,
+                day: self.day,
             })
         })
     }

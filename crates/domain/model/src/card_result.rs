@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::card::escape_transaction_id;
-use crate::truncate_text;
+use crate::{BusinessDay, truncate_text};
 
 /// The outcome of the payment with this merchant reference.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -56,12 +56,17 @@ impl CardOutcome {
     }
 }
 
-/// An amount of an offline payment to write off. A negative amount reverses a write-off.
+/// A change in what is known about an offline payment. Negative amounts reverse earlier ones.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CardWriteOff {
     pub reference: String,
     pub terminal: String,
+    /// The business day of the payment.
+    pub paid_on: BusinessDay,
+    /// The amount to write off.
     pub amount: Money,
+    /// The amount that is no longer pending, because it was charged, declined or refunded. It is in minor units.
+    pub resolved_minor: i64,
 }
 
 /// The number and the total of a store's offline payments that have no result yet.

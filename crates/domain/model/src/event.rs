@@ -474,7 +474,7 @@ by_topic! {
             /// This lane learned the outcome of an offline payment, which any lane may have accepted. Several lanes
             /// may record the same outcome, so this event has no postings.
             CardSettled { payment: Box<OfflineCardPayment>, outcome: CardOutcome, at: LocalTime },
-            /// The leader posted the loss from an offline payment, or reversed it.
+            /// The leader posted the end of an offline payment with its loss, if there is one, or reversed that.
             CardWrittenOff { write_off: CardWriteOff, day: BusinessDay, at: LocalTime },
         }
 

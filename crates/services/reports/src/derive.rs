@@ -13,8 +13,8 @@ use catalog::EmployeeId;
 use itertools::Itertools;
 use ledger::{AuditAction, CountedReceipts, EntryBody, Fact, LaneDayRecord, RecordChange};
 use model::{
-    CartEvent, CashPlace, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus, LocalTime,
-    SaleEvent, SessionEvent, Tally,
+    CardEvent, CartEvent, CashPlace, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus,
+    LocalTime, SaleEvent, SessionEvent, Tally,
 };
 pub(crate) use receipts::{Tag, receipt_groups};
 use serde::{Deserialize, Serialize};
@@ -217,6 +217,9 @@ impl Derived {
                     &format!("customer {customer} {verb}"),
                     "",
                 );
+            }
+            Event::Card(CardEvent::CardWrittenOff { write_off, .. }) => {
+                self.add_write_off(write_off)
             }
             Event::Cart(_) | Event::Card(_) | Event::Training(_) => {}
         }

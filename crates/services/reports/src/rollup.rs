@@ -36,6 +36,8 @@ pub(crate) enum Kind {
     Promotion,
     /// The id is `<action> <cashier>`, and `quantity` counts the actions.
     Action,
+    /// The id is `pending` or `lost`, and `total` is that part of the card payments that were approved offline.
+    OfflineCards,
 }
 
 macro_rules! measures {

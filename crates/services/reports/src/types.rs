@@ -159,8 +159,12 @@ pub struct TenderReportRow {
     /// The amount tendered, less change and refunds.
     pub amount: Money,
     pub tips: Money,
-    /// The amount with tips, surcharges and cash back, as the bank or the drawer received it.
+    /// The amount with tips, surcharges and cash back, less what is pending or lost. The bank or the drawer has received it.
     pub received: Money,
+    /// Card payments that were approved offline, and have no result yet.
+    pub pending: Money,
+    /// Card payments that were approved offline, and then not paid.
+    pub lost: Money,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

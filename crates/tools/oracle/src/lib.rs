@@ -5,6 +5,7 @@
 //!
 //! Amounts are in minor units, quantities in thousandths of a unit, and business days are ISO dates.
 
+mod cards;
 mod cash;
 mod sales;
 mod shelf;
@@ -67,6 +68,12 @@ pub enum Figure {
     /// The amount tendered less change and refunds, without tips.
     Tendered,
     GiftCardsSold,
+    /// Offline card payments without an answer from the bank.
+    Pending,
+    /// Those that the bank has declined, by the day of the payment.
+    Lost,
+    /// The same, by the day on which that became known.
+    WrittenOff,
 
     /// The value of the stock.
     Inventory,
@@ -167,6 +174,8 @@ pub struct Bookkeeper {
     drawers: BTreeMap<u32, cash::Drawer>,
     /// The day on which the safe was first counted.
     safe_first_counted: Option<String>,
+    /// The offline card payments, by receipt.
+    offline: BTreeMap<String, cards::OfflinePayment>,
 }
 
 impl Bookkeeper {

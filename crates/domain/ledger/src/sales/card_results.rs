@@ -175,11 +175,16 @@ impl Rules<'_> {
         exposure.payments = exposure.payments + u32::from(exposed > 0) - u32::from(was_exposed > 0);
         self.put_row(Table::OfflineCardTotal, EXPOSURE_KEY, &exposure)?;
 
-        let lost = record.lost_minor() - before.map_or(0, |before| before.lost_minor());
+        let was_pending = before
+            .as_ref()
+            .map_or(card.approval.amount.minor(), |_| was_exposed);
+        let lost = record.lost_minor() - before.as_ref().map_or(0, |before| before.lost_minor());
         let due = CardWriteOff {
             reference: card.reference.clone(),
             terminal: card.terminal.clone(),
+            paid_on: record.payment.day,
             amount: Money::from_minor(lost, card.approval.amount.currency()),
+            resolved_minor: was_pending - exposed,
         };
         self.add_due_write_off(&due, 1)?;
 
@@ -251,13 +256,21 @@ impl Rules<'_> {
     pub fn add_due_write_off(&mut self, change: &CardWriteOff, sign: i64) -> Result<()> {
         let key = change.reference.as_bytes();
         let before: Option<CardWriteOff> = self.row(Table::DueWriteOff, key)?;
-        let before = before.map_or(0, |due| due.amount.minor());
-        let minor = before.wrapping_add(change.amount.minor().wrapping_mul(sign));
+        let [lost, resolved] =
+            before.map_or([0, 0], |due| [due.amount.minor(), due.resolved_minor]);
+        let minor = lost.wrapping_add(change.amount.minor().wrapping_mul(sign));
+        let resolved_minor = resolved.wrapping_add(change.resolved_minor.wrapping_mul(sign));
 
         let due = CardWriteOff {
             amount: Money::from_minor(minor, change.amount.currency()),
+            resolved_minor,
             ..change.clone()
         };
-        self.put_or_remove_row(Table::DueWriteOff, key, &due, minor != 0)
+        self.put_or_remove_row(
+            Table::DueWriteOff,
+            key,
+            &due,
+            minor != 0 || resolved_minor != 0,
+        )
     }
 }

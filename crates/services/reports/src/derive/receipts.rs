@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::TenderKind;
 use ledger::ReceiptHash;
 use model::{
-    Account, Event, Figures, ItemLine, LaneId, Line, Posting, Receipt, ReceiptTerm, Tally, TaxRows,
+    Account, BusinessDay, CardWriteOff, Event, Figures, ItemLine, LaneId, Line, Posting, Receipt,
+    ReceiptTerm, Tally, TaxRows,
 };
-use money::Currency;
+use money::{Currency, Money};
 
 use super::Derived;
 use crate::db::key_text;
@@ -145,6 +146,9 @@ impl Derived {
 
         if let Some(receipt) = event.receipt() {
             self.add_receipt(&origin.by(&receipt.cashier.0), receipt, &tally);
+            for payment in receipt.offline_card_payments() {
+                self.add_offline_cards(payment.day, "pending", payment.card.approval.amount);
+            }
         } else if tally.sales.tips != 0 {
             // A tip on a suspended sale counts when it is paid, as on a Z report.
             let more = Measures::from(tally.sales);
@@ -191,6 +195,33 @@ impl Derived {
                 }
             }
         }
+    }
+
+    /// Adds the end of an offline payment to the day on which it was made.
+    pub(super) fn add_write_off(&mut self, write_off: &CardWriteOff) {
+        let CardWriteOff {
+            paid_on,
+            amount,
+            resolved_minor,
+            ..
+        } = *write_off;
+        let resolved = Money::from_minor(resolved_minor.saturating_neg(), amount.currency());
+        self.add_offline_cards(paid_on, "pending", resolved);
+        self.add_offline_cards(paid_on, "lost", amount);
+    }
+
+    fn add_offline_cards(&mut self, day: BusinessDay, state: &str, amount: Money) {
+        let more = Measures {
+            total: amount.minor(),
+            ..Measures::default()
+        };
+        self.rollup.add(
+            day,
+            Some(amount.currency()),
+            Kind::OfflineCards,
+            state,
+            more,
+        );
     }
 
     pub(super) fn add_total(&mut self, receipt: &Receipt, kind: Kind, id: &str, more: Measures) {

@@ -380,13 +380,26 @@ pub fn daily_quantities(
 /// Returns the takings by tender. As on a Z report, they include payments on suspended sales.
 pub fn tenders(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<TenderReportRow>> {
     let sums = ranked(db, filter, Kind::Tender, "sum(total)", RowRange::ALL)?;
+    let offline = ranked(db, filter, Kind::OfflineCards, "sum(total)", RowRange::ALL)?;
+
     let rows = sums.into_iter().map(|(id, currency, sum)| {
+        let kind = id.parse().map_err(ReportError)?;
+        let [pending, lost] = ["pending", "lost"].map(|state| {
+            let found = offline
+                .iter()
+                .find(|it| kind == model::TenderKind::Card && it.0 == state && it.1 == currency);
+            found.map_or(0, |it| it.2.total)
+        });
+        let received = sum.gross.saturating_sub(pending).saturating_sub(lost);
+
         Ok(TenderReportRow {
-            kind: id.parse().map_err(ReportError)?,
+            kind,
             count: sum.quantity.unsigned_abs(),
             amount: Money::from_minor(sum.total, currency),
             tips: Money::from_minor(sum.tips, currency),
-            received: Money::from_minor(sum.gross, currency),
+            received: Money::from_minor(received, currency),
+            pending: Money::from_minor(pending, currency),
+            lost: Money::from_minor(lost, currency),
         })
     });
     rows.collect()

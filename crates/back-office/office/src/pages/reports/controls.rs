@@ -44,8 +44,18 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let title = "reports-payments";
     let total = selection.sum(rows.iter().map(|row| row.amount));
     let mut columns: Vec<Column<TenderReportRow>> = vec![("reports-amount", |row| row.amount)];
-    if rows.iter().any(|row| row.received != row.amount) {
+    if rows
+        .iter()
+        .any(|row| row.received != row.amount || !row.tips.is_zero())
+    {
         columns.push(("reports-tips", |row| row.tips));
+        if rows
+            .iter()
+            .any(|row| !row.pending.is_zero() || !row.lost.is_zero())
+        {
+            columns.push(("reports-pending", |row| row.pending));
+            columns.push(("reports-lost", |row| row.lost));
+        }
         columns.push(("reports-received", |row| row.received));
     }
 

@@ -195,6 +195,7 @@ fn debits(note: &Note) -> Vec<(&'static str, i64)> {
             Tendered if tender != "cash" => vec![(tender, amount)],
             Tips => vec![("tips", -amount), (tender, amount)],
             GiftCardsSold => vec![("gift-card", -amount)],
+            WrittenOff => vec![("write-offs", amount), ("card-clearing", -amount)],
             Gross => vec![("sales", -amount)],
             NetDiscounts => vec![("discounts", amount)],
             Cost => vec![("cost-of-sales", amount)],
@@ -451,8 +452,10 @@ impl Differences {
                 (
                     "received",
                     |it| it.received.minor(),
-                    |sums| sums[Tendered] + sums[Tips],
+                    |sums| sums[Tendered] + sums[Tips] - sums[Pending] - sums[Lost],
                 ),
+                ("pending", |it| it.pending.minor(), |sums| sums[Pending]),
+                ("lost", |it| it.lost.minor(), |sums| sums[Lost]),
             ],
         );
 

@@ -95,6 +95,10 @@ impl Country {
         (ebt.only.get_or_insert_default().departments).insert(FOOD.into());
         let settings = Settings {
             tips: true,
+            offline_cards: catalog::OfflineCards {
+                sum_max_minor: Some(10_000_000),
+                ..Default::default()
+            },
             // The bookkeeper works out each line's tax on its own.
             tax_rounding: catalog::TaxRounding::Line,
             tenders: [(model::TenderKind::Ebt, ebt)].into(),
@@ -196,6 +200,8 @@ pub struct Month {
     shared_notes: usize,
     purchases: Vec<Purchase>,
     gift_cards: Vec<GiftCard>,
+    /// The offline card payments that the bank has not paid, with their registers.
+    unpaid: Vec<(u32, model::OfflineCardPayment)>,
     typos: Vec<stock::Typo>,
     arrivals: Vec<stock::Arrival>,
     orders: Vec<stock::Order>,
@@ -239,6 +245,7 @@ impl Month {
             shared_notes: 0,
             purchases: Vec::new(),
             gift_cards: Vec::new(),
+            unpaid: Vec::new(),
             typos: Vec::new(),
             arrivals: Vec::new(),
             orders: Vec::new(),
@@ -317,6 +324,7 @@ impl Month {
 
             match self.rng.u32(0..100) {
                 _ if hour == 8 => REGISTERS.into_iter().for_each(|it| self.sell(it)),
+                _ if !self.unpaid.is_empty() && self.chance(15) => self.hear_from_bank(register),
                 0..14 => self.sell(register),
                 14..22 => self.take_return(register),
                 22..24 => self.void(register),
@@ -470,7 +478,11 @@ impl Month {
         if self.chance(35) {
             let tip = self.rng.i64(-500..800).max(0);
             self.store.run(register, "with card");
-            self.approve(register, tip);
+            if tip == 0 && self.chance(60) {
+                self.approve_offline(register, due);
+            } else {
+                self.approve(register, tip);
+            }
 
             let card = payment("card", due);
             return (vec![Payment { tip, ..card }], None);
@@ -505,6 +517,51 @@ impl Month {
             _ => format!("terminal tips {}", usd(tip)),
         };
         self.store.run(register, &response);
+    }
+
+    fn approve_offline(&mut self, register: u32, amount: i64) {
+        self.store.run(register, "terminal stores");
+
+        let receipt = self.store.register(register).last_receipt.clone().unwrap();
+        self.books
+            .approve_offline(&self.at(register), &receipt.id, amount);
+        self.unpaid
+            .extend(receipt.offline_card_payments().map(|it| (register, it)));
+    }
+
+    /// Passes on the bank's answer about an offline payment. It may repeat a decline, or pay on a later attempt.
+    fn hear_from_bank(&mut self, register: u32) {
+        let index = self.rng.usize(0..self.unpaid.len());
+        let (owner, payment) = self.unpaid[index].clone();
+        if !self.reaches(register, owner) {
+            return;
+        }
+
+        let is_paid = self.chance(35);
+        self.books
+            .hear_from_bank(&self.at(register), &payment.source.receipt, is_paid);
+        let outcome = if is_paid {
+            self.unpaid.remove(index);
+            let amount = payment.card.approval.amount;
+            model::CardOutcome::Approved {
+                psp_reference: "PSP".to_owned(),
+                amount,
+            }
+        } else {
+            model::CardOutcome::Declined {
+                reason: "Refused".to_owned(),
+            }
+        };
+
+        let settled = model::CardEvent::CardSettled {
+            payment: Box::new(payment),
+            outcome,
+            at: self.store.now,
+        };
+        self.store.record(
+            register,
+            journals::register_fact(model::Event::Card(settled)),
+        );
     }
 
     /// Tells the bookkeeper about the sale that has just ended.
@@ -609,6 +666,7 @@ impl Month {
             return vec![payment("ebt", -line.paid())];
         }
 
+        let at = self.at(register);
         let purchase = &mut self.purchases[index];
         let mut owed = line.paid();
         let mut refunds = Vec::new();
@@ -620,6 +678,9 @@ impl Month {
             owed -= part;
             fund.amount -= part;
             refunds.push(payment(&fund.kind, -part));
+            if fund.kind == "card" {
+                self.books.refund_card(&at, &purchase.receipt.number, part);
+            }
 
             let commands = match (fund.kind.as_str(), purchase.gift_card) {
                 ("card", _) => "with card/terminal approves".to_owned(),
@@ -654,6 +715,8 @@ impl Month {
         if let Some(card) = receipt.payments.iter().find(|it| it.kind == "card") {
             // A reversal covers the whole charge, whereas another terminal refunds the tip on top.
             self.approve(register, if is_own { 0 } else { card.tip });
+            self.books
+                .refund_card(&self.at(register), &receipt.number, card.amount);
         }
 
         receipt.is_void = true;

@@ -146,6 +146,16 @@ impl Store {
                 ))
             });
         }
+
+        let due = self.view(register).due_write_offs().unwrap();
+        if !due.is_empty() {
+            self.decide(register, &format!("posts {due:?}"), |state, context| {
+                Ok(Vec::from_iter(
+                    due.iter()
+                        .map(|one| sale::write_off_card(state, one, context)),
+                ))
+            });
+        }
     }
 
     fn write(&mut self, register: u32, fact: Fact) {
