@@ -127,9 +127,38 @@ impl Rules<'_> {
             {
                 record.refunded_minor = refunded_minor;
                 self.put_offline_card(&record)?;
+
+                if record.unrefunded_minor() == 0 {
+                    let settlement =
+                        Settlement::by_rule(receipt.priced_at, "the payment was refunded");
+                    self.settle_unpaid(reference, &settlement)?;
+                }
             }
         }
         Ok(())
+    }
+
+    fn settle_unpaid(&mut self, reference: &str, settlement: &Settlement) -> Result<()> {
+        let subject = Subject::of(reference);
+        self.settle_matching(settlement, |raised| {
+            raised.kind == ExceptionKind::CardUnpaid && raised.subject == subject
+        })
+    }
+
+    /// Settles the exception about a payment that exceeded the limit, and is no longer pending.
+    fn settle_over_limit(&mut self, record: &OfflineCardRecord) -> Result<()> {
+        let OfflineCardPayment {
+            source, card, at, ..
+        } = &record.payment;
+        if !card.over_limit {
+            return Ok(());
+        }
+
+        let settlement = Settlement::by_rule(*at, "the payment is no longer pending");
+        self.settle_matching(&settlement, |raised| {
+            raised.kind == ExceptionKind::CardOverLimit
+                && raised.message.argument("receipt") == Some(&source.receipt)
+        })
     }
 
     /// Returns a payment's record, which its receipt or its first result creates. Returns `None` once the payment
@@ -188,6 +217,10 @@ impl Rules<'_> {
         };
         self.add_due_write_off(&due, 1)?;
 
+        if exposed == 0 && was_pending > 0 {
+            self.settle_over_limit(record)?;
+        }
+
         self.put_row(Table::OfflineCard, &card.reference, record)
     }
 
@@ -208,12 +241,9 @@ impl Rules<'_> {
         let earlier = record.outcome.replace(outcome.clone());
         self.put_offline_card(&record)?;
 
-        let subject = Subject::of(&payment.card.reference);
         if earlier.is_some() {
             let settlement = Settlement::by_rule(at, "the card processor responded");
-            self.settle_matching(&settlement, |raised| {
-                raised.kind == ExceptionKind::CardUnpaid && raised.subject == subject
-            })?;
+            self.settle_unpaid(&payment.card.reference, &settlement)?;
         }
 
         if let Some(message) = record.note(was_lost) {

@@ -135,6 +135,25 @@ fn settle(outcomes: &[CardOutcome], refunded: i64) -> (i64, i64, String) {
 }
 
 #[test]
+fn a_full_refund_closes_the_exceptions_about_its_payment() {
+    for outcome in [None, Some(CardOutcome::Overdue), Some(declined())] {
+        let mut receipt = offline_receipt();
+        receipt.tenders[0].card_mut().unwrap().over_limit = true;
+        let payment = receipt.offline_card_payments().next().unwrap();
+
+        let (mut store, mut a, mut b) = two_lanes();
+        store.ingest(&[a.complete(receipt)]);
+        if let Some(outcome) = outcome {
+            store.ingest_fact(&mut b, register_fact(settled(&payment, outcome)));
+        }
+        assert_ne!(open_exceptions(&store), []);
+
+        store.ingest_fact(&mut b, completed_fact(refund_of(&payment, 198)));
+        assert_eq!(open_exceptions(&store), []);
+    }
+}
+
+#[test]
 fn an_offline_payments_result_counts_once_in_any_order() {
     use CardOutcome::Overdue;
 
