@@ -105,7 +105,7 @@ pub fn import<'a>(
     Box::pin(async move {
         let is_report = match &source.kind {
             Some(kind) => kind == CARD_RESULTS,
-            None => adyen::is_report(&source.bytes),
+            None => is_card_report(&source.bytes),
         };
         if is_report {
             return import_card_results(lane, actor, source).await;
@@ -135,6 +135,17 @@ pub fn import<'a>(
         import.open_balances(&mut plan).await?;
         import.commit(plan).await
     })
+}
+
+fn is_card_report(bytes: &Bytes) -> bool {
+    const HEADER_BYTES_MAX: u64 = 8192;
+
+    let mut header = Vec::new();
+    // A damaged file is reported when it is read in full.
+    _ = MultiGzDecoder::new(&bytes[..])
+        .take(HEADER_BYTES_MAX)
+        .read_to_end(&mut header);
+    adyen::is_report(bytes) || adyen::is_report(&header)
 }
 
 async fn import_card_results(

@@ -3,10 +3,11 @@
 //!
 //! Source: <https://docs.adyen.com/reporting/invoice-reconciliation/payment-accounting-report>.
 
-use std::io::{Error, Read, Result};
+use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader, Error, Read, Result};
 
 use model::{CardOutcome, CardResult};
-use money::Money;
+use money::{Currency, Money};
 
 const COLUMNS: [&str; 5] = [
     "Merchant Reference",
@@ -22,9 +23,31 @@ pub fn is_report(file: &[u8]) -> bool {
     String::from_utf8_lossy(header).contains(COLUMNS[1])
 }
 
-/// Returns the approvals and declines in a report in CSV. Other rows are skipped.
+/// The record types that end a payment without the store getting its money. The last three can follow an approval.
+const UNPAID: [&str; 5] = ["Refused", "Error", "Cancelled", "Expired", "CaptureFailed"];
+
+/// Parses an amount as Adyen or a spreadsheet writes it. A file with semicolons may have decimal commas.
+fn parse_amount(text: &str, currency: Currency, delimiter: u8) -> Option<Money> {
+    let has_decimal_comma = delimiter == b';' && text.rfind(',') > text.rfind('.');
+    let plain = if has_decimal_comma {
+        text.replace('.', "").replace(',', ".")
+    } else {
+        text.replace(',', "")
+    };
+
+    let amount = Money::parse(&plain, currency).ok()?;
+    (!amount.is_negative()).then_some(amount)
+}
+
+/// Returns the approvals and declines in a report in CSV. Any other row is skipped, and so is one that cannot be read:
+/// the merchant account may have payments that no store has made.
 pub fn read_report(file: &mut dyn Read) -> Result<Vec<CardResult>> {
+    let mut file = BufReader::new(file);
+    let first = file.fill_buf()?.iter().find(|byte| b",;".contains(byte));
+    let delimiter = first.copied().unwrap_or(b',');
+
     let mut rows = csv::ReaderBuilder::new()
+        .delimiter(delimiter)
         .flexible(true)
         .trim(csv::Trim::All)
         .from_reader(file);
@@ -40,7 +63,8 @@ pub fn read_report(file: &mut dyn Read) -> Result<Vec<CardResult>> {
     }
 
     let mut results = Vec::new();
-    for (number, row) in (2..).zip(rows.byte_records()) {
+    let mut withdrawn = BTreeSet::new();
+    for row in rows.byte_records() {
         // A spreadsheet may have saved the other columns in any encoding.
         let row = csv::StringRecord::from_byte_record_lossy(row?);
         let [reference, psp_reference, kind, currency, amount] =
@@ -48,27 +72,31 @@ pub fn read_report(file: &mut dyn Read) -> Result<Vec<CardResult>> {
 
         let outcome = match kind {
             "Authorised" => {
-                // A merchant account may also take payments in currencies that no store uses.
-                let Ok(currency) = currency.parse() else {
-                    continue;
-                };
-                let amount = match Money::parse(amount, currency) {
-                    Ok(amount) if !amount.is_negative() => amount,
-                    _ => return Err(Error::other(format!("row {number} has no valid amount"))),
-                };
+                let amount = currency
+                    .parse()
+                    .ok()
+                    .and_then(|currency| parse_amount(amount, currency, delimiter));
+                let Some(amount) = amount else { continue };
                 CardOutcome::Approved {
                     psp_reference: psp_reference.to_owned(),
                     amount,
                 }
             }
-            "Refused" | "Error" => CardOutcome::Declined {
-                reason: kind.to_owned(),
-            },
+            _ if UNPAID.contains(&kind) => {
+                if UNPAID[2..].contains(&kind) {
+                    withdrawn.insert(psp_reference.to_owned());
+                }
+                CardOutcome::Declined {
+                    reason: kind.to_owned(),
+                }
+            }
             _ => continue,
         };
         let reference = reference.to_owned();
         results.push(CardResult { reference, outcome });
     }
+
+    results.retain(|it| !matches!(&it.outcome, CardOutcome::Approved { psp_reference, .. } if withdrawn.contains(psp_reference)));
     Ok(results)
 }
 
@@ -102,7 +130,30 @@ mod tests {
 
         let error = read(&report.replace("Record Type", "Type")).unwrap_err();
         assert!(error.to_string().contains("payment accounting report"));
-        assert!(read(&report.replace(",500.00\n", ",lots\n")).is_err());
-        assert!(read(&report.replace(",500.00\n", ",-500.00\n")).is_err());
+        for odd in ["lots", "-500.00", ""] {
+            let report = report.replace(",500.00\n", &format!(",{odd}\n"));
+            assert_eq!(read(&report).unwrap(), expected[1..]);
+        }
+
+        assert_eq!(read(&report.replace(',', ";")).unwrap(), expected);
+        assert_eq!(
+            read(&report.replace(',', ";").replace('.', ",")).unwrap(),
+            expected
+        );
+        let grouped = read(&report.replace(",500.00\n", ",\"1,250.00\"\n")).unwrap();
+        assert!(
+            matches!(grouped[0].outcome, CardOutcome::Approved { amount, .. } if amount.minor() == 1250)
+        );
+
+        for end in ["Cancelled", "Expired", "CaptureFailed"] {
+            let results = read(&report.replace("SentForSettle", end)).unwrap();
+            assert_eq!(
+                results[0].outcome,
+                CardOutcome::Declined {
+                    reason: end.to_owned()
+                }
+            );
+            assert_eq!(results.len(), 2);
+        }
     }
 }
