@@ -153,6 +153,9 @@ pub fn expected_conflicts<'a>(
                     }
                 }
             }
+            Event::Card(model::CardEvent::GiftCardReclaimed { number, amount, .. }) => {
+                credits.reclaim(&number, amount.minor())
+            }
             Event::Customer(CustomerEvent::CustomerErased { customer, .. }) => {
                 if credits.is_debtor(&customer) {
                     conflict(ExceptionKind::AccountErased);

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use catalog::CustomerId;
-use model::{Line, Receipt, Tender, account_balance_key, gift_card_key, points_key};
+use model::{BearerCode, Line, Receipt, Tender, account_balance_key, gift_card_key, points_key};
 
 /// The points earned on a receipt.
 #[derive(Debug)]
@@ -41,6 +41,8 @@ pub struct ExpectedBalances {
     earned: BTreeMap<String, EarnedPoints>,
     /// The customers whose points and debts are written off.
     erased: Vec<CustomerId>,
+    /// The most that declined payments can justify taking from each gift card, less what was taken, by ledger key.
+    reclaimable: BTreeMap<String, i64>,
     /// The first return that took back an impossible number of points.
     wrong_points: Option<String>,
 }
@@ -55,6 +57,15 @@ impl ExpectedBalances {
 
     pub fn apply_receipt(&mut self, receipt: &Receipt) {
         self.check_points_lost(receipt);
+
+        if receipt.tenders.iter().any(Tender::is_approved_offline) {
+            for line in &receipt.lines {
+                if let Some(number) = &line.detail.gift_card {
+                    *self.reclaimable.entry(gift_card_key(number)).or_default() +=
+                        line.unit_price.minor();
+                }
+            }
+        }
 
         // Amounts spent are negative, except on an account, whose balance is what the customer owes.
         let mut add = |key, change: i64| *self.balances.entry(key).or_default() += change;
@@ -92,6 +103,12 @@ impl ExpectedBalances {
 
         if let Some(customer) = receipt.customer.as_ref().filter(|it| self.is_erased(it)) {
             self.erase(customer);
+        }
+    }
+
+    pub fn reclaim(&mut self, number: &BearerCode, minor: i64) {
+        for sums in [&mut self.balances, &mut self.reclaimable] {
+            *sums.entry(gift_card_key(number)).or_default() -= minor;
         }
     }
 
@@ -150,7 +167,10 @@ impl ExpectedBalances {
             let held = &self.balances;
             format!("its customer balances are {actual:?}, but the receipts add up to {held:?}")
         });
-        self.wrong_points.clone().or(mismatch)
+        let excess = self.reclaimable.iter().find(|(_, left)| **left < 0);
+        let excess = excess
+            .map(|(key, _)| format!("more was taken from {key} than offline payments had loaded"));
+        self.wrong_points.clone().or(mismatch).or(excess)
     }
 }
 

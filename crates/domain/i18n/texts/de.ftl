@@ -927,6 +927,7 @@ exception-not-reversed = Das Terminal nimmt die Belastung nicht zurück ({ $reas
 exception-paid-offline = Bon { $receipt } wurde mit { $brand } **** { $digits } bezahlt, während der Zahlungsdienstleister nicht erreichbar war.
 exception-charged-less = Die Karte wurde jetzt nur mit { $charged } von { $amount } belastet, der Rest ist abgeschrieben. Fordern Sie ihn nach.
 exception-declined-later = Die Karte wurde jetzt für { $amount } abgelehnt ({ $reason }), der Betrag ist abgeschrieben. Fordern Sie das Geld nach.
+exception-gift-card-reclaimed = Damit wurden { $amount } auf die Geschenkkarte mit der Endung { $digits } geladen. Der noch nicht ausgegebene Teil wird zurückgenommen. Zahlt der Kunde, verkaufen Sie ihm diesen Betrag erneut auf dieselbe Geschenkkarte.
 exception-no-card-result = Nach einem Tag hat der Zahlungsdienstleister die { $amount } nicht bestätigt. Prüfen Sie, ob das Kartenterminal { $terminal } eingeschaltet und online ist. Importieren Sie dann seinen Bericht im Backoffice unter Buchhaltung.
 exception-charged-on-retry = Die Karte wurde zuerst abgelehnt, jetzt aber mit { $amount } belastet, und die Abschreibung ist storniert. Hat der Kunde inzwischen anders bezahlt, erstatten Sie diese Zahlung.
 exception-taken-over-twice = Der offene Verkauf von Kasse { $lane } wurde zweimal übernommen: von Kasse { $first } und von Kasse { $second }. Prüfen, ob er nur einmal abgeschlossen wurde.

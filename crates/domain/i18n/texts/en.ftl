@@ -955,6 +955,7 @@ exception-not-reversed = The terminal could not reverse the charge ({ $reason })
 exception-paid-offline = Receipt { $receipt } was paid by { $brand } **** { $digits } while the card processor could not be reached.
 exception-charged-less = The card has now been charged { $charged } of { $amount }, and the rest is written off. Ask the customer for it.
 exception-declined-later = The card has now been declined for { $amount } ({ $reason }), and the amount is written off. Ask the customer for the money.
+exception-gift-card-reclaimed = It loaded { $amount } onto the gift card ending in { $digits }. That is taken back, except for what has been spent. If the customer pays, sell them that amount on the same gift card again.
 exception-no-card-result = After a day, the card processor has not confirmed the { $amount }. Check that the card terminal { $terminal } is on and online. Then import the processor’s report in the back office, under Accounting.
 exception-charged-on-retry = The card was declined at first, but has now been charged { $amount }, and the write-off is reversed. If the customer has paid another way, refund that payment.
 exception-taken-over-twice = The open sale at register { $lane } was taken over twice: by register { $first } and by register { $second }. Check that it was completed only once.

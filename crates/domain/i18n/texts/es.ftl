@@ -927,6 +927,7 @@ exception-not-reversed = El datáfono no anula el cobro ({ $reason }). Devuelva 
 exception-paid-offline = El ticket { $receipt } se pagó con { $brand } **** { $digits } mientras no se podía contactar con el banco.
 exception-charged-less = Ahora solo se cobraron { $charged } de { $amount } a la tarjeta, y el resto se dio por perdido. Pídaselo al cliente.
 exception-declined-later = Ahora la tarjeta se rechazó por { $amount } ({ $reason }), y el importe se dio por perdido. Pida el dinero al cliente.
+exception-gift-card-reclaimed = Con ese pago se cargaron { $amount } en la tarjeta regalo terminada en { $digits }. Se retira lo que no se haya gastado. Si el cliente paga, véndale de nuevo ese importe en la misma tarjeta regalo.
 exception-no-card-result = Después de un día, el banco no ha confirmado los { $amount }. Compruebe que el datáfono { $terminal } está encendido y con conexión. Después importe el informe del banco en la administración, en Contabilidad.
 exception-charged-on-retry = La tarjeta se rechazó al principio, pero ahora se le cobraron { $amount }, y la pérdida se anuló. Si el cliente pagó de otra forma, reembolse ese pago.
 exception-taken-over-twice = La venta abierta de la caja { $lane } se retomó dos veces: en la caja { $first } y en la caja { $second }. Compruebe que se terminó una sola vez.

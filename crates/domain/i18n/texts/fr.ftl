@@ -927,6 +927,7 @@ exception-not-reversed = Le terminal n'annule pas le débit ({ $reason }). Rende
 exception-paid-offline = Le ticket { $receipt } a été payé par { $brand } **** { $digits } alors que la banque était injoignable.
 exception-charged-less = La carte n'a maintenant été débitée que de { $charged } sur { $amount }, et le reste est passé en perte. Demandez-le au client.
 exception-declined-later = La carte a maintenant été refusée pour { $amount } ({ $reason }), et le montant est passé en perte. Demandez l'argent au client.
+exception-gift-card-reclaimed = Ce paiement a chargé { $amount } sur la carte cadeau se terminant par { $digits }. Ce qui n’a pas été dépensé est repris. Si le client paie, revendez-lui ce montant sur la même carte cadeau.
 exception-no-card-result = Après une journée, la banque n'a pas confirmé les { $amount }. Vérifiez que le terminal de paiement { $terminal } est allumé et en ligne. Importez ensuite le rapport de la banque dans le back-office, sous Comptabilité.
 exception-charged-on-retry = La carte a d'abord été refusée, mais vient d'être débitée de { $amount }, et la perte est annulée. Si le client a payé autrement, remboursez ce paiement.
 exception-taken-over-twice = La vente ouverte de la caisse { $lane } a été reprise deux fois : par la caisse { $first } et par la caisse { $second }. Vérifiez qu'elle n'a été terminée qu'une fois.

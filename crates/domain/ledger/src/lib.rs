@@ -76,6 +76,7 @@ pub use reference::undo::{FormOrigin, ReplacedRecord, UndoableChange};
 pub use reservations::escrow::{EscrowRecord, Grant, Holder, ReservationTotals, ShareRequest};
 pub use reservations::limits::REDEMPTION_DAYS_KEPT;
 pub use reservations::wallet::{Wallet, lease_expiry_ms};
+pub use sales::gift_card_claims::GiftCardClaim;
 pub use state::records::{
     AppliedPublication, ExceptionKind, ExceptionRecord, InvitationId, InvitationRecord,
     LaneDayRecord, LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord,

@@ -8,7 +8,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    BusinessDay, CartId, InheritedCardRequest, LocalTime, Receipt, ReceiptId, Tender, truncate_text,
+    BearerCode, BusinessDay, CartId, FundOrigin, InheritedCardRequest, LocalTime, Receipt,
+    ReceiptId, Tender, truncate_text,
 };
 
 /// The maximum number of deferred card requests that the lane keeps retrying. Older requests are left to
@@ -391,6 +392,24 @@ pub struct OfflineCardPayment {
 }
 
 impl Receipt {
+    /// Returns the amounts that the card tender with this 1-based position has loaded onto gift cards, in minor units.
+    pub fn gift_card_loads(&self, tender: u32) -> Vec<(BearerCode, i64)> {
+        let mut funds = self.funding();
+        funds.retain(|fund| {
+            matches!(&fund.origin, FundOrigin::Card(charge)
+            if charge.source.tender == tender && *charge.source.receipt == *self.full_code())
+        });
+
+        let loads = funds.into_iter().filter_map(|fund| {
+            let line = self
+                .lines
+                .iter()
+                .find(|line| Some(line.number) == fund.line)?;
+            Some((line.detail.gift_card.clone()?, fund.minor))
+        });
+        loads.collect()
+    }
+
     /// Returns this receipt's card payments that were approved offline.
     pub fn offline_card_payments(&self) -> impl Iterator<Item = OfflineCardPayment> {
         let tenders = (1..).zip(&self.tenders);

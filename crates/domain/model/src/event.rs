@@ -476,6 +476,9 @@ by_topic! {
             CardSettled { payment: Box<OfflineCardPayment>, outcome: CardOutcome, at: LocalTime },
             /// The leader posted the end of an offline payment with its loss, if there is one, or reversed that.
             CardWrittenOff { write_off: CardWriteOff, day: BusinessDay, at: LocalTime },
+            /// The leader took back value that a declined offline payment had loaded onto a gift card, which reduces the
+            /// loss. A negative amount gives it back.
+            GiftCardReclaimed { number: crate::BearerCode, amount: Money, day: BusinessDay, at: LocalTime },
         }
 
         /// The cash drawer and the business day.

@@ -187,6 +187,7 @@ impl MaskCodes for Event {
                 risk.iter_mut().for_each(|risk| risk.taken.mask_codes());
             }
             Event::Drawer(DrawerEvent::BalancesOpened { balances, .. }) => balances.mask_codes(),
+            Event::Card(crate::CardEvent::GiftCardReclaimed { number, .. }) => number.mask_codes(),
 
             // A worksheet may add costs that whoever posts it has not typed.
             Event::Stock(StockEvent::StockMoved {

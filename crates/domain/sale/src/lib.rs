@@ -33,7 +33,7 @@ pub use keys::keys;
 pub use operations::clerk::OfficeClerk;
 pub use operations::costs::move_merged_stock;
 pub use operations::customers as customer_rules;
-pub use operations::day::{day_to_close, write_off_card};
+pub use operations::day::{day_to_close, reclaim_gift_card, write_off_card};
 pub use operations::drawer::adjust_safe;
 pub use operations::stock_review;
 pub use payment::card::handle_card_response;

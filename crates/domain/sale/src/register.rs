@@ -523,7 +523,9 @@ fn evolve_cards(register: &mut Register, event: &CardEvent) {
         CardEvent::CardResponded {
             request, response, ..
         } => cards.record_response(request.number, response),
-        CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. } => {}
+        CardEvent::CardSettled { .. }
+        | CardEvent::CardWrittenOff { .. }
+        | CardEvent::GiftCardReclaimed { .. } => {}
         CardEvent::CardDeferred {
             request,
             unknown_reason,

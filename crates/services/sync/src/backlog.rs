@@ -91,9 +91,11 @@ impl Mark {
         let is_sale = match body.as_ref().map(|body| &body.fact) {
             Some(Fact::Register { event, .. }) => match event {
                 // An offline payment is settled long after its sale has ended.
-                Event::Card(CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. }) => {
-                    false
-                }
+                Event::Card(
+                    CardEvent::CardSettled { .. }
+                    | CardEvent::CardWrittenOff { .. }
+                    | CardEvent::GiftCardReclaimed { .. },
+                ) => false,
                 Event::Cart(_) | Event::Card(_) | Event::Sale(SaleEvent::CartOpened { .. }) => {
                     return None;
                 }

@@ -781,7 +781,9 @@ fn format_card_event(event: &CardEvent) -> String {
                 format_card_response(response)
             )
         }
-        CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. } => {
+        CardEvent::CardSettled { .. }
+        | CardEvent::CardWrittenOff { .. }
+        | CardEvent::GiftCardReclaimed { .. } => {
             format!("{event:?}")
         }
         CardEvent::CardDeferred {

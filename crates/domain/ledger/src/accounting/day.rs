@@ -322,6 +322,7 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
             | CardEvent::CardResponded { at, .. }
             | CardEvent::CardSettled { at, .. }
             | CardEvent::CardWrittenOff { at, .. }
+            | CardEvent::GiftCardReclaimed { at, .. }
             | CardEvent::CardDeferred { at, .. },
         ) => Some(*at),
         Event::Card(CardEvent::CardRequested { request }) => Some(request.at),

@@ -7,8 +7,8 @@
 
 use i18n::{Note, exception};
 use model::{
-    CardOutcome, CardPayment, CardTransaction, CardWriteOff, LocalTime, OfflineCardPayment,
-    OfflineExposure, Receipt, Tender,
+    BearerCode, CardOutcome, CardPayment, CardTransaction, CardWriteOff, LocalTime,
+    OfflineCardPayment, OfflineExposure, Receipt, Tender,
 };
 use money::Money;
 
@@ -41,6 +41,22 @@ impl OfflineCardRecord {
         }
     }
 
+    /// Returns the amounts to take back from gift cards, which together never exceed the loss.
+    fn claims(&self) -> Vec<(&BearerCode, i64)> {
+        let is_declined = matches!(self.outcome, Some(CardOutcome::Declined { .. }));
+        let mut left = if is_declined { self.lost_minor() } else { 0 };
+
+        let mut claims = Vec::new();
+        for (number, loaded) in &self.loads {
+            let minor = left.min(*loaded);
+            if minor > 0 {
+                claims.push((number, minor));
+                left -= minor;
+            }
+        }
+        claims
+    }
+
     fn unrefunded_minor(&self) -> i64 {
         let accepted = self.payment.card.approval.amount.minor();
         accepted.saturating_sub(self.refunded_minor).max(0)
@@ -71,7 +87,15 @@ impl OfflineCardRecord {
             brand: approval.brand.as_deref().unwrap_or("a card"),
             digits: approval.last_four.as_deref().unwrap_or("????"),
         };
-        Some(paid.note().followed_by(now))
+        let reclaimed = self.claims().into_iter().map(|(number, minor)| {
+            let amount = Money::from_minor(minor, amount.currency());
+            exception::GiftCardReclaimed {
+                digits: number.last_four(),
+                amount,
+            }
+            .note()
+        });
+        Some(reclaimed.fold(paid.note().followed_by(now), Note::followed_by))
     }
 }
 
@@ -108,7 +132,12 @@ impl Rules<'_> {
     pub fn track_offline_cards(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         self.check_offline_limit(entry, receipt)?;
         for payment in receipt.offline_card_payments() {
-            self.open_offline_card(&payment)?;
+            let loads = receipt.gift_card_loads(payment.source.tender);
+            if let Some(record) = self.open_offline_card(&payment)?
+                && !loads.is_empty()
+            {
+                self.put_offline_card(&OfflineCardRecord { loads, ..record })?;
+            }
         }
 
         for card in receipt.tenders.iter().filter_map(Tender::card) {
@@ -186,6 +215,7 @@ impl Rules<'_> {
             payment: payment.clone(),
             outcome: None,
             refunded_minor: *sold.refunded_minor.get(&source.tender).unwrap_or(&0),
+            loads: Vec::new(),
         };
         self.put_offline_card(&record)?;
         Ok(Some(record))
@@ -216,6 +246,13 @@ impl Rules<'_> {
             resolved_minor: was_pending - exposed,
         };
         self.add_due_write_off(&due, 1)?;
+
+        for (number, minor) in before.iter().flat_map(OfflineCardRecord::claims) {
+            self.add_to_claim(number, -minor, 0)?;
+        }
+        for (number, minor) in record.claims() {
+            self.add_to_claim(number, minor, 0)?;
+        }
 
         if exposed == 0 && was_pending > 0 {
             self.settle_over_limit(record)?;

@@ -69,6 +69,9 @@ impl Rules<'_> {
                 at,
             } => self.settle_offline_card(entry, payment, outcome, *at),
             CardEvent::CardWrittenOff { write_off, .. } => self.add_due_write_off(write_off, -1),
+            CardEvent::GiftCardReclaimed { number, amount, .. } => {
+                self.add_to_claim(number, 0, amount.minor())
+            }
             _ => Ok(()),
         }
     }

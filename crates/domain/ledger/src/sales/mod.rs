@@ -5,6 +5,7 @@ pub(crate) mod card_results;
 pub(crate) mod cards;
 pub(crate) mod duplicates;
 pub(crate) mod finished;
+pub(crate) mod gift_card_claims;
 pub(crate) mod open_sales;
 pub(crate) mod receipt_list;
 pub(crate) mod returns;

@@ -548,6 +548,12 @@ fn card_events() -> Vec<Event> {
             outcome: crate::offline::approved(20),
             at,
         },
+        CardEvent::GiftCardReclaimed {
+            number: "GC-1".into(),
+            amount: usd(20),
+            day: at.business_day(),
+            at,
+        },
         CardEvent::CardWrittenOff {
             write_off: CardWriteOff {
                 reference: "S1-R7".to_owned(),

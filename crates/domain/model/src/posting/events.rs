@@ -255,7 +255,9 @@ impl Event {
                 | DrawerEvent::DrawerCounted { day, .. },
             ) => Some(*day),
             Event::Drawer(DrawerEvent::SafeAdjusted { adjustment, .. }) => Some(adjustment.day),
-            Event::Card(CardEvent::CardWrittenOff { day, .. }) => Some(*day),
+            Event::Card(
+                CardEvent::CardWrittenOff { day, .. } | CardEvent::GiftCardReclaimed { day, .. },
+            ) => Some(*day),
             _ => None,
         }
     }
@@ -279,6 +281,12 @@ impl Event {
                 let clearing = Account::CardClearing(write_off.terminal.clone());
                 all.add(clearing, Account::WriteOffs, write_off.amount.minor());
                 (Some(write_off.amount.currency()), all)
+            }
+            Event::Card(CardEvent::GiftCardReclaimed { number, amount, .. }) => {
+                let card = Account::GiftCard(number.clone());
+                let posting =
+                    Posting::new(card, Account::WriteOffs, amount.minor().saturating_neg());
+                (Some(amount.currency()), Postings(vec![posting]))
             }
             _ => return None,
         };

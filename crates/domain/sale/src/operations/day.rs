@@ -37,6 +37,21 @@ pub fn write_off_card(register: &Register, write_off: &CardWriteOff, ctx: &Conte
     })
 }
 
+/// Takes value back from a gift card on the current business day, or gives it back if `minor` is negative.
+pub fn reclaim_gift_card(
+    register: &Register,
+    number: &model::BearerCode,
+    minor: i64,
+    ctx: &Context<'_>,
+) -> Event {
+    Event::Card(CardEvent::GiftCardReclaimed {
+        number: number.clone(),
+        amount: ctx.money(minor),
+        day: today(register, ctx),
+        at: ctx.now,
+    })
+}
+
 fn by_clock(ctx: &Context<'_>) -> BusinessDay {
     let hour = ctx.settings().day_starts_at_hour;
     ctx.now.business_day_starting_at(hour)

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use catalog::Reference;
 use ledger::{AuditAction, Fact, OfflineCardRecord, StoreView, TableError};
-use model::{CardEvent, CardOutcome, CardResult, Event};
+use model::{CardEvent, CardOutcome, CardResult, Event, LimitedResource};
 use replica::StoreTime;
 use sync::TopicWatch;
 use wire::{HQ_CARD_RESULTS_MAX, HqReservationRequest};
@@ -20,6 +20,8 @@ use crate::store::audit_trail::audited_change;
 use crate::store::edits::{EditError, failed};
 
 const REVIEW_INTERVAL: Duration = Duration::from_secs(3);
+/// The interval between requests for one gift card. Head office allows a store 300 requests per hour.
+const RECALL_INTERVAL: Duration = Duration::from_mins(30);
 const DAY_MS: u64 = 24 * 3_600_000;
 /// How long the store keeps asking about a declined or refunded payment. Adyen retries one for up to 48 days.
 const RETRIES_END_MS: u64 = 50 * DAY_MS;
@@ -116,6 +118,7 @@ pub async fn review(register: RegisterHandle) {
     let mut raft = core.replica.watch_status();
     let mut cursor = PaymentCursor::default();
     let mut noticed_at = BTreeMap::new();
+    let mut recalled_at = BTreeMap::new();
     loop {
         core.clock.sleep(REVIEW_INTERVAL).await;
         if raft
@@ -152,6 +155,8 @@ pub async fn review(register: RegisterHandle) {
             tracing::debug!(%error, "failed to report overdue card payments");
         }
 
+        recall_claimed_balances(&register, &mut recalled_at).await;
+
         let due = core.tentative.view(due_postings);
         let due = due.inspect_err(|error| tracing::debug!(%error, "failed to read due postings"));
         let Ok(due) = due else { continue };
@@ -166,6 +171,38 @@ pub async fn review(register: RegisterHandle) {
     }
 }
 
+/// Asks other stores for the gift card balances that this store has handed over, and now has a claim on. `asked_at` has
+/// the monotonic time of the latest request for each card.
+async fn recall_claimed_balances(
+    register: &RegisterHandle,
+    asked_at: &mut BTreeMap<LimitedResource, Duration>,
+) {
+    let core = &register.sources.core;
+    let away = core.tentative.view(|store| {
+        let mut away = Vec::new();
+        for claim in store.gift_card_claims()? {
+            let card = LimitedResource::GiftCard(claim.number);
+            if claim.claimed_minor > claim.taken_minor && store.gained_by_transfers(&card)? < 0 {
+                away.push(card);
+            }
+        }
+        Ok(away)
+    });
+    let away =
+        away.inspect_err(|error| tracing::debug!(%error, "failed to read claims on gift cards"));
+
+    let now = core.clock.monotonic_time();
+    for card in away.into_iter().flatten() {
+        if asked_at
+            .get(&card)
+            .is_none_or(|at| now >= *at + RECALL_INTERVAL)
+        {
+            asked_at.insert(card.clone(), now);
+            register.sources.chain.fetch(card, EXCHANGE_INTERVAL).await;
+        }
+    }
+}
+
 /// Returns the inputs that post what the store's books still lack.
 fn due_postings(store: &StoreView<'_>) -> Result<Vec<Input>, TableError> {
     let mut inputs = Vec::new();
@@ -175,6 +212,11 @@ fn due_postings(store: &StoreView<'_>) -> Result<Vec<Input>, TableError> {
     write_offs.retain(|it| it.amount.currency() == store.settings().currency);
     if !write_offs.is_empty() {
         inputs.push(Input::WriteOffs(write_offs));
+    }
+
+    let reclaims = store.due_reclaims()?;
+    if !reclaims.is_empty() {
+        inputs.push(Input::Reclaims(reclaims));
     }
 
     let adjustments = store.due_safe_adjustments()?;

@@ -31,6 +31,8 @@ pub enum Input {
     },
     /// The losses from offline card payments that are still to be posted.
     WriteOffs(Vec<model::CardWriteOff>),
+    /// The amounts to take back from gift cards, in minor units.
+    Reclaims(Vec<(model::BearerCode, i64)>),
     /// The differences that counts of the safe have found, and that are still to be posted.
     SafeAdjustments(Vec<model::SafeAdjustment>),
     /// Replaces or removes the card terminal. This journals nothing.
@@ -87,6 +89,7 @@ impl Input {
             Input::Card { .. }
             | Input::WriteOffs(_)
             | Input::SafeAdjustments(_)
+            | Input::Reclaims(_)
             | Input::AttachTerminal(_)
             | Input::Surrender
             | Input::Duplicate(_)
@@ -129,6 +132,9 @@ impl Input {
                 .collect(),
             Input::SafeAdjustments(due) => (due.iter())
                 .map(|one| sale::adjust_safe(*one, context))
+                .collect(),
+            Input::Reclaims(due) => (due.iter())
+                .map(|(number, minor)| sale::reclaim_gift_card(register, number, *minor, context))
                 .collect(),
             Input::AttachTerminal(_) => Vec::new(),
             Input::Surrender => sale::surrender_sale(register, context),
@@ -196,6 +202,7 @@ impl Input {
             Input::Card { .. }
             | Input::WriteOffs(_)
             | Input::SafeAdjustments(_)
+            | Input::Reclaims(_)
             | Input::AttachTerminal(_)
             | Input::Surrender
             | Input::Duplicate(_)

@@ -3,6 +3,7 @@
 //! `LANEMESH_MONTHS` sets the number of generated months, and `LANEMESH_SEED` the seed of the first one.
 
 mod compare;
+mod declines;
 mod month;
 mod store;
 mod year;

@@ -97,7 +97,6 @@ impl Country {
             tips: true,
             offline_cards: catalog::OfflineCards {
                 sum_max_minor: Some(10_000_000),
-                ..Default::default()
             },
             // The bookkeeper works out each line's tax on its own.
             tax_rounding: catalog::TaxRounding::Line,

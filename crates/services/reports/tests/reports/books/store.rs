@@ -156,6 +156,14 @@ impl Store {
                 ))
             });
         }
+
+        for (number, minor) in self.view(register).due_reclaims().unwrap() {
+            self.decide(register, &format!("reclaims {minor}"), |state, context| {
+                Ok(vec![sale::reclaim_gift_card(
+                    state, &number, minor, context,
+                )])
+            });
+        }
     }
 
     fn write(&mut self, register: u32, fact: Fact) {
