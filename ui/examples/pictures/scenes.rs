@@ -92,7 +92,7 @@ const SCENES: &[(&str, &str)] = &[
     ("drawer", "<F9> 1 <Enter>"),
     ("day", "!Manager"),
     ("void", "!VoidSale"),
-    ("safe", "!Safe [amount=450.00] [reason=reason-bank-deposit]"),
+    ("safe", "@manager !Safe [amount=450.00] [reason=reason-bank-deposit]"),
     ("pay-out", "!OpenDrawer 200.00 <Ctrl+Enter> !PayOut [amount=80.00] [reason=reason-bill]"),
     ("other-ways", "<Ins>"),
     ("gift-card", "<Ins> 1 <Enter>"),

@@ -27,14 +27,16 @@ use store::TestStore;
 
 /// Returns whether a command moves money, or sets a price, a weight or a count.
 pub fn commits_value(command: &Command) -> bool {
-    const NAMES: [&str; 14] = [
+    const NAMES: [&str; 16] = [
         "cash-drop",
         "close-day",
         "close-store",
         "correct-tender",
         "count-drawer",
+        "count-safe",
         "custom-amount",
         "discount",
+        "move-cash",
         "open-drawer",
         "override-price",
         "pay-in",

@@ -351,14 +351,13 @@ impl RegisterEvent<'_> {
     fn business_day(&self) -> Option<BusinessDay> {
         let (at, _) = self.time_and_employee()?;
         let of_sale = match self.event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(&receipt.day),
-            Event::Sale(SaleEvent::Suspended { open, .. }) => Some(&open.day),
             Event::Sale(SaleEvent::CartVoided { .. }) => {
                 self.before.cart.as_ref().map(|cart| &cart.day)
             }
             _ => self.before.day.as_ref(),
         };
-        Some(of_sale.copied().unwrap_or_else(|| at.business_day()))
+        let day = self.event.posting_day().or(of_sale.copied());
+        Some(day.unwrap_or_else(|| at.business_day()))
     }
 
     /// Returns the count of each tender in the drawer. Empty unless the event is a drawer count.

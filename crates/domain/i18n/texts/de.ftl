@@ -880,6 +880,7 @@ exception-sold-on-copy = Bon { $receipt } über { $total } wurde von einem zweit
 exception-unposted-on-copy = Ein zweites Gerät arbeitete mit einer Kopie der Festplatte als Kasse { $lane }. Nur seine Verkäufe stehen in den Büchern der Filiale.
 exception-paid-in-on-copy = Es hat eine Einzahlung von { $amount } erfasst ({ $reason }). Neu erfassen, falls sie im Tagesbericht fehlt.
 exception-paid-out-on-copy = Es hat eine Auszahlung von { $amount } erfasst ({ $reason }). Neu erfassen, falls sie im Tagesbericht fehlt.
+exception-moved-on-copy = Dort wurden { $amount } zwischen Lade, Tresor und Bank bewegt. Erfassen Sie eine Bankeinzahlung erneut, und zählen Sie den Tresor.
 exception-held-on-copy = Es hat einen Verkauf als { $slip } geparkt, auf den { $amount } bezahlt sind. Keine Kasse kann ihn fortsetzen. Kommt der Kunde wieder, den Verkauf neu erfassen und die Zahlung anrechnen. Seine Nummer kann einen anderen Verkauf aufrufen.
 exception-recalled-on-copy = Es hat den Verkauf { $slip } fortgesetzt, auf den { $amount } bezahlt waren. Prüfen, dass keine andere Kasse ihn abgeschlossen hat, und der Buchhaltung mitteilen, dass die frühere Zahlung doppelt gebucht sein kann.
 exception-stock-on-copy = Es hat am { $day } Lieferungen, Zählungen oder andere Bestandsänderungen erfasst. Neu erfassen, was im Bestandsverlauf fehlt.

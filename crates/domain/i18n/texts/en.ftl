@@ -906,6 +906,7 @@ exception-sold-on-copy = Receipt { $receipt } for { $total } was issued by a sec
 exception-unposted-on-copy = A second computer ran as register { $lane } with a copy of its disk. Only its sales are in the store’s books.
 exception-paid-in-on-copy = It recorded a pay-in of { $amount } ({ $reason }). Enter it again, unless the day’s report has it.
 exception-paid-out-on-copy = It recorded a pay-out of { $amount } ({ $reason }). Enter it again, unless the day’s report has it.
+exception-moved-on-copy = It moved { $amount } between its drawer, the safe and the bank. Enter any bank deposit again, and count the safe.
 exception-held-on-copy = It put a sale on hold as { $slip }, with { $amount } paid. No register can recall it. If the customer returns, ring it up again and credit that payment. Its number may recall another sale.
 exception-recalled-on-copy = It recalled the sale { $slip }, on which { $amount } had been paid. Check that no other register finished that sale, and tell your accountant that the earlier payment may be booked twice.
 exception-stock-on-copy = It recorded deliveries, counts or other changes to stock on { $day }. Enter again those that the stock history lacks.

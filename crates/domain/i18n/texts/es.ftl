@@ -880,6 +880,7 @@ exception-sold-on-copy = El ticket { $receipt } de { $total } lo emitió una seg
 exception-unposted-on-copy = Una segunda máquina trabajó como caja { $lane } con una copia de su disco. Solo sus ventas figuran en los libros de la tienda.
 exception-paid-in-on-copy = Registró una entrada de { $amount } ({ $reason }). Regístrela de nuevo si falta en el informe del día.
 exception-paid-out-on-copy = Registró una salida de { $amount } ({ $reason }). Regístrela de nuevo si falta en el informe del día.
+exception-moved-on-copy = Movió { $amount } entre su cajón, la caja fuerte y el banco. Registre de nuevo cualquier depósito bancario y cuente la caja fuerte.
 exception-held-on-copy = Aparcó una venta como { $slip }, con { $amount } pagados. Ninguna caja puede retomarla. Si el cliente vuelve, regístrela de nuevo y descuente ese pago. Su número puede abrir otra venta.
 exception-recalled-on-copy = Retomó la venta { $slip }, de la que se habían pagado { $amount }. Compruebe que ninguna otra caja la terminó, y avise a contabilidad de que ese pago puede figurar dos veces.
 exception-stock-on-copy = Registró entregas, recuentos u otros cambios de existencias el { $day }. Repita los que falten en el historial de existencias.

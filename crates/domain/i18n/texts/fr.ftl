@@ -880,6 +880,7 @@ exception-sold-on-copy = Le ticket { $receipt } de { $total } a été émis par 
 exception-unposted-on-copy = Une deuxième machine a travaillé comme caisse { $lane } avec une copie de son disque. Seules ses ventes figurent dans les comptes du magasin.
 exception-paid-in-on-copy = Elle a enregistré une entrée de { $amount } ({ $reason }). Saisissez-la de nouveau si elle manque dans le rapport du jour.
 exception-paid-out-on-copy = Elle a enregistré une sortie de { $amount } ({ $reason }). Saisissez-la de nouveau si elle manque dans le rapport du jour.
+exception-moved-on-copy = Il a déplacé { $amount } entre son tiroir, le coffre et la banque. Ressaisissez toute remise en banque, et comptez le coffre.
 exception-held-on-copy = Elle a mis en attente la vente { $slip }, dont { $amount } sont payés. Aucune caisse ne peut la reprendre. Si le client revient, saisissez-la de nouveau et déduisez ce paiement. Son numéro peut rappeler une autre vente.
 exception-recalled-on-copy = Elle a repris la vente { $slip }, dont { $amount } étaient payés. Vérifiez qu’aucune autre caisse ne l’a terminée, et signalez à votre comptable que ce paiement peut être compté deux fois.
 exception-stock-on-copy = Elle a enregistré des livraisons, des comptages ou d’autres mouvements de stock le { $day }. Saisissez de nouveau ceux qui manquent dans l’historique du stock.

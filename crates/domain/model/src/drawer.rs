@@ -27,6 +27,8 @@ pub struct DrawerContents {
     pub since: Option<BusinessDay>,
     /// The latest business day on which it was used.
     pub until: Option<BusinessDay>,
+    /// The Unix millisecond of its first sale.
+    pub first_sale_ms: Option<u64>,
     /// The expected cash; negative if more went out than came in.
     pub cash_minor: i64,
 

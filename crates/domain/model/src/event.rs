@@ -510,6 +510,9 @@ by_topic! {
                 /// from the safe, and a smaller one is short.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 expected: Option<Money>,
+                /// The Unix millisecond of the drawer's first sale, if the float is confirmed only after that.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                used_since_ms: Option<u64>,
                 day: BusinessDay,
                 by: EmployeeId,
                 at: LocalTime,

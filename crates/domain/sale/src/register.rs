@@ -183,6 +183,7 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
             register.day = None;
             register.contents.since = None;
             register.contents.until = None;
+            register.contents.first_sale_ms = None;
             register.may_recount = false;
         }
         DrawerEvent::DrawerOpened { float, by, at, .. } => {
@@ -288,6 +289,11 @@ fn update_totals(register: &mut Register, event: &Event) {
         is_changed = true;
     }
 
+    if let Some(receipt) = event.receipt() {
+        contents
+            .first_sale_ms
+            .get_or_insert(receipt.opened_at.unix_ms);
+    }
     if is_changed || event.receipt().is_some() {
         contents.since.get_or_insert(dated.day);
         contents.until = contents.until.max(Some(dated.day));

@@ -44,8 +44,8 @@ const SCRIPTS: &[&str] = &[
     "!ConfirmDate 2026-11-27 <Enter> 9.30 <Enter>",
     "@manager !EndOfDay [continue] [review] [commit] [close-day] [continue] [close-store]",
     "!OpenDrawer 200.00 <Ctrl+Enter> !AssignDrawer 201 <Enter> !NoSale <Enter> !CashDrop 50.00 <Ctrl+Enter> \
-     !PayIn 5.00 <Enter> <Right> <Right> <Right> <Ctrl+Enter> !PayOut 5.00 <Enter> <Right> <Ctrl+Enter> \
-     !Safe 5.00 <Enter> <Right> <Ctrl+Enter> !Safe 5.00 <Enter> <Right> <Right> <Ctrl+Enter>",
+     !PayIn 5.00 <Enter> <Right> <Right> <Right> <Ctrl+Enter> !PayOut 5.00 <Enter> <Right> <Ctrl+Enter>",
+    "@manager !Safe 5.00 <Enter> <Right> <Ctrl+Enter> !Safe 5.00 <Enter> <Right> <Right> <Ctrl+Enter>",
     "!ReturnWithoutReceipt 4011 [reason=reason-wrong-item] [submit]",
     "!BottleReturn {10005} <Enter> !RefundToOtherTender 1 <Enter>",
     "{10001} <Enter> <Shift+F12> !Print !Email ada@example.com <Enter> !VoidReceipt 1 <Enter> <Ctrl+Enter>",

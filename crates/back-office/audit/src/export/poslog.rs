@@ -111,7 +111,7 @@ impl PosLog {
                 amount,
                 reason,
                 ..
-            }) => {
+            }) if [*from, *to].contains(&CashPlace::Drawer) => {
                 self.open_control(head, Some(amount));
                 self.cash((*from, *to), *amount, reason);
             }
@@ -166,8 +166,7 @@ impl PosLog {
 
     fn cash(&mut self, (from, to): (CashPlace, CashPlace), amount: Money, reason: &str) {
         let is_transfer = from.is_asset() && to.is_asset();
-        let is_incoming = to == CashPlace::Drawer || !from.holds_cash();
-        let name = match (is_transfer, is_incoming) {
+        let name = match (is_transfer, to == CashPlace::Drawer) {
             (true, true) => "TenderLoan",
             (true, false) => "TenderPickup",
             (false, true) => "PaidIn",

@@ -36,7 +36,7 @@ fn events() -> Vec<Event> {
         (CashPlace::Income, CashPlace::Drawer),
         (CashPlace::Drawer, CashPlace::Expense),
         (CashPlace::Safe, CashPlace::Drawer),
-        (CashPlace::Safe, CashPlace::Bank),
+        (CashPlace::Drawer, CashPlace::Bank),
     ]
     .map(moved);
     let mut events: Vec<Event> = golden::events().map(with_totals).chain(moved).collect();

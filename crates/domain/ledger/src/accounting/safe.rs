@@ -10,7 +10,7 @@ use model::{Account, BusinessDay, DrawerEvent, Event, Posting, SafeAdjustment};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::{Hlc, Result, StoreView, Table, accumulate};
+use crate::{Hlc, LaneId, Result, StoreView, Table, accumulate};
 
 const SAFE_KEY: &[u8] = b"safe";
 /// The number of steps that are kept. A step that arrives after this many later ones is placed before the oldest.
@@ -57,6 +57,8 @@ struct SafeRecord {
     earlier: SafeBalance,
     /// The latest steps, oldest first.
     steps: Vec<(Hlc, SafeStep)>,
+    /// The time of each lane's latest drawer count that was no recount.
+    drawer_counts: BTreeMap<LaneId, Hlc>,
     /// The differences that counts have found, less those that were posted.
     due: Differences,
 }
@@ -69,6 +71,26 @@ impl SafeRecord {
             balance.take(*step, sign, &mut self.due);
         }
         balance
+    }
+
+    /// Returns the time at which an event's cash moved. A count of the safe since then has already seen it.
+    fn moved_at(&mut self, lane: LaneId, hlc: Hlc, event: &DrawerEvent) -> Hlc {
+        match event {
+            DrawerEvent::DrawerCounted { replaces: None, .. } => {
+                self.drawer_counts.insert(lane, hlc);
+                hlc
+            }
+            DrawerEvent::DrawerCounted { .. } => *self.drawer_counts.get(&lane).unwrap_or(&hlc),
+            DrawerEvent::DrawerOpened {
+                used_since_ms: Some(wall_ms),
+                ..
+            } => Hlc {
+                wall_ms: *wall_ms,
+                counter: 0,
+            }
+            .min(hlc),
+            _ => hlc,
+        }
     }
 
     fn insert(&mut self, hlc: Hlc, step: SafeStep) {
@@ -127,19 +149,20 @@ fn step_of(event: &Event) -> Option<SafeStep> {
 }
 
 impl Rules<'_> {
-    pub fn apply_to_safe(&mut self, hlc: Hlc, event: &Event) -> Result<()> {
+    pub fn apply_to_safe(&mut self, lane: LaneId, hlc: Hlc, event: &Event) -> Result<()> {
         let Event::Drawer(drawer_event) = event else {
             return Ok(());
         };
 
         let mut record = self.view().safe_record()?;
+        let hlc = record.moved_at(lane, hlc, drawer_event);
         if let DrawerEvent::SafeAdjusted { adjustment, .. } = drawer_event {
             let [opening, over] = record.due.entry(adjustment.day).or_default();
             *opening = opening.saturating_sub(adjustment.opening_minor);
             *over = over.saturating_sub(adjustment.over_minor);
         } else if let Some(step) = step_of(event) {
             record.insert(hlc, step);
-        } else {
+        } else if !matches!(drawer_event, DrawerEvent::DrawerCounted { .. }) {
             return Ok(());
         }
 

@@ -348,7 +348,7 @@ impl Rules<'_> {
         match fact {
             Fact::Register { event, .. } => {
                 self.apply_to_stock(entry, *hlc, event)?;
-                self.apply_to_safe(*hlc, event)?;
+                self.apply_to_safe(entry.lane, *hlc, event)?;
                 self.apply_event(entry, global, event)
             }
             Fact::LaneStarted { supports, node, .. } => {

@@ -10,9 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Reference;
 use i18n::{Note, exception};
-use model::{
-    BusinessDay, Cart, CashPlace, DrawerEvent, Event, LocalTime, Receipt, ReceiptId, SaleEvent,
-};
+use model::{BusinessDay, Cart, DrawerEvent, Event, LocalTime, Receipt, ReceiptId, SaleEvent};
 use money::Money;
 use serde::Serialize;
 
@@ -210,7 +208,7 @@ impl Rules<'_> {
                 reason,
                 ..
             }) => match (from, to) {
-                (CashPlace::Drawer, CashPlace::Safe) => return None,
+                _ if from.is_asset() && to.is_asset() => exception::MovedOnCopy { amount }.note(),
                 _ if to.holds_cash() => exception::PaidInOnCopy { amount, reason }.note(),
                 _ => exception::PaidOutOnCopy { amount, reason }.note(),
             },

@@ -79,6 +79,7 @@ fn tracks_days_and_tallies_per_lane() {
     }));
     a.write(drawer_fact(DrawerEvent::DrawerOpened {
         expected: None,
+        used_since_ms: None,
         float: usd(10_000),
         day,
         by: by(),

@@ -993,6 +993,7 @@ fn day_events() -> Vec<Event> {
         DrawerEvent::DrawerOpened {
             float: usd(10_000),
             expected: Some(usd(9_900)),
+            used_since_ms: Some(at.unix_ms),
             day,
             by: by(),
             at,

@@ -439,7 +439,10 @@ fn a_manager_is_told_once_what_to_enter_again_from_a_forked_journal() {
         })
     };
 
-    check(vec![moved(CashPlace::Drawer, CashPlace::Safe)], &[]);
+    check(
+        vec![moved(CashPlace::Drawer, CashPlace::Safe)],
+        &["count the safe"],
+    );
     check(
         vec![moved(CashPlace::Income, CashPlace::Drawer)],
         &["pay-in of 12.50"],

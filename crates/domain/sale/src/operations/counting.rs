@@ -44,6 +44,7 @@ fn expected_by(count: &ClosingCount) -> DrawerContents {
         since: Some(count.day),
         cash_minor: count.expected.minor(),
         until: Some(count.day),
+        first_sale_ms: None,
         others: others
             .map(|(kind, pile)| (kind.clone(), pile.expected.minor()))
             .collect(),

@@ -55,6 +55,7 @@ impl Decider<'_> {
         Event::Drawer(DrawerEvent::DrawerOpened {
             float,
             expected: stayed(self.register, float.currency()),
+            used_since_ms: self.register.contents.first_sale_ms,
             day: super::day::count_day(self.register, self.ctx),
             by: self.operator.cashier.employee.clone(),
             at: self.now,
@@ -135,7 +136,7 @@ impl Decider<'_> {
         if amount.is_zero() {
             return Err(Refusal::bad_amount(Reason::ZeroMovement));
         }
-        if action == Permission::PayOut {
+        if action == Permission::PayOut || !to.is_asset() {
             self.check_limit(amount, |limits| limits.pay_out_minor)?;
         }
         if from == Drawer {
@@ -156,9 +157,15 @@ impl Decider<'_> {
     pub fn count_safe(&self, amount: &str) -> Decision {
         self.require(Permission::ManageSafe)?;
 
+        // Training must not reveal the real balance.
+        let expected = if self.in_training {
+            None
+        } else {
+            self.queries.safe_minor()
+        };
         Ok(vec![Event::Drawer(DrawerEvent::SafeCounted {
             counted: parse_movement_amount(amount, self.currency())?,
-            expected: self.queries.safe_minor().map(|minor| self.money(minor)),
+            expected: expected.map(|minor| self.money(minor)),
             day: self.today(),
             by: self.operator.id(),
             at: self.now,

@@ -52,6 +52,8 @@ const CASES: &[(&str, &str, &str)] = &[
     ("drawer 200", "pay in 20 why", "Pay in |  |  | 20.00"),
     ("drawer 200", "pay out 80 why", "Pay out |  |  | 80.00"),
     ("drawer 200", r#"{"type":"count-drawer","counted":[{"value":"20","pieces":9}]}"#, "Close drawer |  |  | 180.00"),
+    ("", "move 5 safe bank", "Bank deposit |  |  | 5.00"),
+    ("", "safe 100", "Safe count |  |  | 100.00"),
     ("", "z", "Z report |  |  | "),
     ("", r#"{"type":"stock","code":"book","quantity":"-2","operation":{"adjust":{"reason":"why"}}}"#, "Adjust stock |  | -2 book | 21.40"),
     ("", "stock ship book x 2 north", "Transfer stock |  | 2 book | 21.40"),

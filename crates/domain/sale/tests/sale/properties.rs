@@ -185,6 +185,9 @@ fn check_reports(lane: &Lane, cuts: &[usize]) {
         for &[start, end] in bounds.array_windows() {
             sum.merge(&tally_of(&facts[start..end]));
         }
+
+        // This is a balance, so it does not add up over time.
+        sum.cash_stays = tally_of(facts).cash_stays;
         assert_eq!(sum, *report);
         assert!(is_z(period.last().unwrap()) || periods.peek().is_none());
     }

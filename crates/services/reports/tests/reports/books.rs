@@ -5,6 +5,7 @@
 mod compare;
 mod declines;
 mod month;
+mod safe;
 mod store;
 mod year;
 

@@ -42,6 +42,7 @@ const GROUPS: [(&str, &[Permission]); 5] = [
             Permission::PayOut,
             Permission::CountDrawer,
             Permission::CorrectDrawer,
+            Permission::ManageSafe,
             Permission::CorrectTender,
             Permission::ReportX,
             Permission::ReportZ,
