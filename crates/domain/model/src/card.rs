@@ -391,6 +391,19 @@ pub struct OfflineCardPayment {
     pub day: BusinessDay,
 }
 
+impl OfflineCardPayment {
+    /// Returns a change in the amounts of this payment that are lost and no longer pending, both in minor units.
+    pub fn write_off(&self, lost_minor: i64, resolved_minor: i64) -> crate::CardWriteOff {
+        crate::CardWriteOff {
+            reference: self.card.reference.clone(),
+            terminal: self.card.terminal.clone(),
+            paid_on: self.day,
+            amount: Money::from_minor(lost_minor, self.card.approval.amount.currency()),
+            resolved_minor,
+        }
+    }
+}
+
 impl Receipt {
     /// Returns the amounts that the card tender with this 1-based position has loaded onto gift cards, in minor units.
     pub fn gift_card_loads(&self, tender: u32) -> Vec<(BearerCode, i64)> {

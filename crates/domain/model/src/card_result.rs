@@ -28,6 +28,8 @@ pub enum CardOutcome {
         psp_reference: String,
         amount: Money,
     },
+    /// The payment was canceled, has expired or could not be captured, whether or not it had been approved.
+    Withdrawn { reason: String },
 }
 
 impl CardOutcome {
@@ -36,6 +38,7 @@ impl CardOutcome {
             CardOutcome::Overdue => 0,
             CardOutcome::Declined { .. } => 1,
             CardOutcome::Approved { .. } => 2,
+            CardOutcome::Withdrawn { .. } => 3,
         };
         Some(rank(self)) > earlier.map(rank)
     }
@@ -44,10 +47,14 @@ impl CardOutcome {
     pub fn sanitized(mut self) -> CardOutcome {
         match &mut self {
             CardOutcome::Overdue => {}
-            CardOutcome::Declined { reason } if catalog::code_contains_card_data(reason) => {
+            CardOutcome::Declined { reason } | CardOutcome::Withdrawn { reason }
+                if catalog::code_contains_card_data(reason) =>
+            {
                 *reason = "Refused".to_owned();
             }
-            CardOutcome::Declined { reason } => *reason = truncate_text(reason),
+            CardOutcome::Declined { reason } | CardOutcome::Withdrawn { reason } => {
+                *reason = truncate_text(reason)
+            }
             CardOutcome::Approved { psp_reference, .. } => {
                 *psp_reference = escape_transaction_id(psp_reference);
             }

@@ -3,7 +3,6 @@
 //!
 //! Source: <https://docs.adyen.com/reporting/invoice-reconciliation/payment-accounting-report>.
 
-use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Error, Read, Result};
 
 use model::{CardOutcome, CardResult};
@@ -23,11 +22,17 @@ pub fn is_report(file: &[u8]) -> bool {
     String::from_utf8_lossy(header).contains(COLUMNS[1])
 }
 
-/// The record types that end a payment without the store getting its money. The last three can follow an approval.
-const UNPAID: [&str; 5] = ["Refused", "Error", "Cancelled", "Expired", "CaptureFailed"];
-
 /// Parses an amount as Adyen or a spreadsheet writes it. A file with semicolons may have decimal commas.
 fn parse_amount(text: &str, currency: Currency, delimiter: u8) -> Option<Money> {
+    // There, `1.250` may be either of two amounts, and an approval for the wrong one would be final.
+    let last_group = text
+        .rsplit([',', '.'])
+        .next()
+        .filter(|group| *group != text);
+    if delimiter == b';' && last_group.is_some_and(|group| group.len() == 3) {
+        return None;
+    }
+
     let has_decimal_comma = delimiter == b';' && text.rfind(',') > text.rfind('.');
     let plain = if has_decimal_comma {
         text.replace('.', "").replace(',', ".")
@@ -63,7 +68,7 @@ pub fn read_report(file: &mut dyn Read) -> Result<Vec<CardResult>> {
     }
 
     let mut results = Vec::new();
-    let mut withdrawn = BTreeSet::new();
+
     for row in rows.byte_records() {
         // A spreadsheet may have saved the other columns in any encoding.
         let row = csv::StringRecord::from_byte_record_lossy(row?);
@@ -82,21 +87,18 @@ pub fn read_report(file: &mut dyn Read) -> Result<Vec<CardResult>> {
                     amount,
                 }
             }
-            _ if UNPAID.contains(&kind) => {
-                if UNPAID[2..].contains(&kind) {
-                    withdrawn.insert(psp_reference.to_owned());
-                }
-                CardOutcome::Declined {
-                    reason: kind.to_owned(),
-                }
-            }
+            "Refused" | "Error" => CardOutcome::Declined {
+                reason: kind.to_owned(),
+            },
+            "Cancelled" | "Expired" | "CaptureFailed" => CardOutcome::Withdrawn {
+                reason: kind.to_owned(),
+            },
             _ => continue,
         };
         let reference = reference.to_owned();
         results.push(CardResult { reference, outcome });
     }
 
-    results.retain(|it| !matches!(&it.outcome, CardOutcome::Approved { psp_reference, .. } if withdrawn.contains(psp_reference)));
     Ok(results)
 }
 
@@ -148,12 +150,11 @@ mod tests {
         for end in ["Cancelled", "Expired", "CaptureFailed"] {
             let results = read(&report.replace("SentForSettle", end)).unwrap();
             assert_eq!(
-                results[0].outcome,
-                CardOutcome::Declined {
+                results[1].outcome,
+                CardOutcome::Withdrawn {
                     reason: end.to_owned()
                 }
             );
-            assert_eq!(results.len(), 2);
         }
     }
 }

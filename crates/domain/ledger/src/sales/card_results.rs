@@ -34,7 +34,9 @@ impl OfflineCardRecord {
         let accepted = self.payment.card.approval.amount.minor();
         match &self.outcome {
             None | Some(CardOutcome::Overdue) => 0,
-            Some(CardOutcome::Declined { .. }) => self.unrefunded_minor(),
+            Some(CardOutcome::Declined { .. } | CardOutcome::Withdrawn { .. }) => {
+                self.unrefunded_minor()
+            }
             Some(CardOutcome::Approved { amount, .. }) => {
                 accepted.saturating_sub(amount.minor()).max(0)
             }
@@ -43,7 +45,10 @@ impl OfflineCardRecord {
 
     /// Returns the amounts to take back from gift cards, which together never exceed the loss.
     fn claims(&self) -> Vec<(&BearerCode, i64)> {
-        let is_declined = matches!(self.outcome, Some(CardOutcome::Declined { .. }));
+        let is_declined = matches!(
+            self.outcome,
+            Some(CardOutcome::Declined { .. } | CardOutcome::Withdrawn { .. })
+        );
         let mut left = if is_declined { self.lost_minor() } else { 0 };
 
         let mut claims = Vec::new();
@@ -71,15 +76,17 @@ impl OfflineCardRecord {
         let is_lost = self.lost_minor() > 0;
 
         let now = match self.outcome.as_ref()? {
-            CardOutcome::Overdue => exception::NoCardResult { amount, terminal }.note(),
-            CardOutcome::Declined { reason } if is_lost => {
+            CardOutcome::Overdue if self.exposed_minor() > 0 => {
+                exception::NoCardResult { amount, terminal }.note()
+            }
+            CardOutcome::Declined { reason } | CardOutcome::Withdrawn { reason } if is_lost => {
                 exception::DeclinedLater { amount, reason }.note()
             }
             CardOutcome::Approved {
                 amount: charged, ..
             } if is_lost => exception::ChargedLess { charged, amount }.note(),
             CardOutcome::Approved { .. } if was_lost => exception::ChargedOnRetry { amount }.note(),
-            CardOutcome::Declined { .. } | CardOutcome::Approved { .. } => return None,
+            _ => return None,
         };
 
         let paid = exception::PaidOffline {
@@ -110,12 +117,15 @@ impl StoreView<'_> {
         self.row_or_default(Table::OfflineCardTotal, EXPOSURE_KEY)
     }
 
-    /// Returns the offline payment with this merchant reference, unless it has been approved.
+    /// Returns the offline payment with this merchant reference.
     pub fn offline_card(&self, reference: &str) -> Result<Option<OfflineCardRecord>> {
-        self.row(Table::OfflineCard, reference)
+        match self.row(Table::OfflineCard, reference)? {
+            None => self.row(Table::FinalOfflineCard, reference),
+            open => Ok(open),
+        }
     }
 
-    /// Returns up to `limit` offline payments that have not been approved, in the order of their references.
+    /// Returns up to `limit` offline payments that the acquirer may still approve, in the order of their references.
     pub fn offline_cards(&self, after: &str, limit: usize) -> Result<Vec<OfflineCardRecord>> {
         let from = [after.as_bytes(), &[0]].concat();
         self.values_from(Table::OfflineCard, &from, limit)
@@ -132,10 +142,16 @@ impl Rules<'_> {
     pub fn track_offline_cards(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         self.check_offline_limit(entry, receipt)?;
         for payment in receipt.offline_card_payments() {
+            let record = self.open_offline_card(&payment)?;
+            if record.payment.source != payment.source {
+                // After a takeover, two receipts may list one approval. Only one of them is pending.
+                let amount = payment.card.approval.amount;
+                self.add_due_write_off(&payment.write_off(0, amount.minor()), 1)?;
+                continue;
+            }
+
             let loads = receipt.gift_card_loads(payment.source.tender);
-            if let Some(record) = self.open_offline_card(&payment)?
-                && !loads.is_empty()
-            {
+            if !loads.is_empty() {
                 self.put_offline_card(&OfflineCardRecord { loads, ..record })?;
             }
         }
@@ -151,7 +167,7 @@ impl Rules<'_> {
             let refunded_minor = *sum;
             self.put_receipt_record(&source.receipt, &sold)?;
 
-            if let Some(reference) = sold.unapproved.get(&source.tender)
+            if let Some(reference) = sold.offline.get(&source.tender)
                 && let Some(mut record) = self.view().offline_card(reference)?
             {
                 record.refunded_minor = refunded_minor;
@@ -190,25 +206,15 @@ impl Rules<'_> {
         })
     }
 
-    /// Returns a payment's record, which its receipt or its first result creates. Returns `None` once the payment
-    /// has been approved.
-    fn open_offline_card(
-        &mut self,
-        payment: &OfflineCardPayment,
-    ) -> Result<Option<OfflineCardRecord>> {
+    /// Returns a payment's record, which its receipt or its first result creates.
+    fn open_offline_card(&mut self, payment: &OfflineCardPayment) -> Result<OfflineCardRecord> {
         let OfflineCardPayment { source, card, .. } = payment;
         if let Some(record) = self.view().offline_card(&card.reference)? {
-            return Ok(Some(record));
+            return Ok(record);
         }
 
         let mut sold = self.receipt_record(&source.receipt)?;
-        let charge = sold.charged.get(&source.tender);
-        if charge.is_some_and(|charge| is_charge_of(charge, &card.approval.transaction)) {
-            return Ok(None);
-        }
-
-        sold.unapproved
-            .insert(source.tender, card.reference.clone());
+        sold.offline.insert(source.tender, card.reference.clone());
         self.put_receipt_record(&source.receipt, &sold)?;
 
         let record = OfflineCardRecord {
@@ -218,7 +224,7 @@ impl Rules<'_> {
             loads: Vec::new(),
         };
         self.put_offline_card(&record)?;
-        Ok(Some(record))
+        Ok(record)
     }
 
     /// Writes a record, and updates the amount to write off and the exposure. Every reservation needs the exposure,
@@ -238,14 +244,7 @@ impl Rules<'_> {
             .as_ref()
             .map_or(card.approval.amount.minor(), |_| was_exposed);
         let lost = record.lost_minor() - before.as_ref().map_or(0, |before| before.lost_minor());
-        let due = CardWriteOff {
-            reference: card.reference.clone(),
-            terminal: card.terminal.clone(),
-            paid_on: record.payment.day,
-            amount: Money::from_minor(lost, card.approval.amount.currency()),
-            resolved_minor: was_pending - exposed,
-        };
-        self.add_due_write_off(&due, 1)?;
+        self.add_due_write_off(&record.payment.write_off(lost, was_pending - exposed), 1)?;
 
         for (number, minor) in before.iter().flat_map(OfflineCardRecord::claims) {
             self.add_to_claim(number, -minor, 0)?;
@@ -258,7 +257,12 @@ impl Rules<'_> {
             self.settle_over_limit(record)?;
         }
 
-        self.put_row(Table::OfflineCard, &card.reference, record)
+        if let Some(CardOutcome::Approved { .. } | CardOutcome::Withdrawn { .. }) = record.outcome {
+            self.remove_row(Table::OfflineCard, &card.reference)?;
+            self.put_row(Table::FinalOfflineCard, &card.reference, record)
+        } else {
+            self.put_row(Table::OfflineCard, &card.reference, record)
+        }
     }
 
     /// Records an outcome, unless the store already has the same or a later one.
@@ -269,10 +273,10 @@ impl Rules<'_> {
         outcome: &CardOutcome,
         at: LocalTime,
     ) -> Result<()> {
-        let record = self.open_offline_card(payment)?;
-        let Some(mut record) = record.filter(|it| outcome.supersedes(it.outcome.as_ref())) else {
+        let mut record = self.open_offline_card(payment)?;
+        if !outcome.supersedes(record.outcome.as_ref()) {
             return Ok(());
-        };
+        }
 
         let was_lost = record.lost_minor() > 0;
         let earlier = record.outcome.replace(outcome.clone());
@@ -294,18 +298,14 @@ impl Rules<'_> {
 
         match outcome {
             CardOutcome::Approved { psp_reference, .. } => {
-                self.close_offline_card(record.payment, psp_reference)
+                self.record_charge(record.payment, psp_reference)
             }
-            CardOutcome::Overdue | CardOutcome::Declined { .. } => Ok(()),
+            _ => Ok(()),
         }
     }
 
-    /// Replaces an approved payment's record with a note on its receipt.
-    fn close_offline_card(
-        &mut self,
-        payment: OfflineCardPayment,
-        psp_reference: &str,
-    ) -> Result<()> {
+    /// Notes an approved payment's charge on its receipt, so that a refund can refer to it.
+    fn record_charge(&mut self, payment: OfflineCardPayment, psp_reference: &str) -> Result<()> {
         let OfflineCardPayment { source, card, .. } = payment;
 
         // An online payment's id has the same two parts.
@@ -313,10 +313,9 @@ impl Rules<'_> {
         charge.id = format!("{}.{psp_reference}", charge.id);
 
         let mut sold = self.receipt_record(&source.receipt)?;
-        sold.unapproved.remove(&source.tender);
+
         sold.charged.insert(source.tender, charge);
-        self.put_receipt_record(&source.receipt, &sold)?;
-        self.remove_row(Table::OfflineCard, &card.reference)
+        self.put_receipt_record(&source.receipt, &sold)
     }
 
     /// Adds `sign` times an amount to what is left to write off.

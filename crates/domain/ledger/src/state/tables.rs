@@ -184,6 +184,8 @@ pub enum Table {
     OfflineCardTotal = 190,
     /// The losses from offline card payments that have not been posted yet, by merchant reference.
     DueWriteOff = 191,
+    /// The offline card payments that the acquirer will not try again, by merchant reference.
+    FinalOfflineCard = 192,
     /// The balances that were opened after a restore, which no lost sale can have spent.
     OpenedSinceRestore = 195,
 }

@@ -78,6 +78,11 @@ pub fn declined() -> CardOutcome {
     CardOutcome::Declined { reason }
 }
 
+fn withdrawn() -> CardOutcome {
+    let reason = "Expired".to_owned();
+    CardOutcome::Withdrawn { reason }
+}
+
 fn written_off(write_off: CardWriteOff) -> ledger::Fact {
     register_fact(Event::Card(CardEvent::CardWrittenOff {
         write_off,
@@ -180,6 +185,9 @@ fn an_offline_payments_result_counts_once_in_any_order() {
         ),
         (vec![Overdue, approved(198)], 0, 0, 0, ""),
         (vec![Overdue, declined()], 0, 0, 198, "declined"),
+        (vec![approved(198), withdrawn()], 0, 0, 198, "(Expired)"),
+        (vec![withdrawn(), approved(198)], 0, 0, 198, "(Expired)"),
+        (vec![approved(198), withdrawn()], 198, 0, 0, ""),
         (vec![], 98, 100, 0, ""),
         (vec![declined()], 98, 0, 100, "declined"),
         (vec![declined()], 198, 0, 0, ""),
