@@ -207,6 +207,13 @@ impl Customers {
         self.lock().credits.get(number).map(|credit| credit.at)
     }
 
+    /// Notes that a gift card may be empty without having been used, because its payment may be declined.
+    pub fn doubt_credit(&self, number: &str) {
+        if let Some(credit) = self.lock().credits.get_mut(number) {
+            credit.attempts += 1;
+        }
+    }
+
     /// Checks a lane's claim that a gift card or store credit is unknown or empty, and stops tracking that
     /// number. Returns an error message if the claim is unjustified.
     ///

@@ -339,7 +339,15 @@ impl SimCashier {
         for line in &receipt.lines {
             if let Some(number) = &line.detail.gift_card {
                 let number = number.expose().to_owned();
-                customers.add_credit(PaymentMethod::GiftCard { number }, place);
+                customers.add_credit(
+                    PaymentMethod::GiftCard {
+                        number: number.clone(),
+                    },
+                    place,
+                );
+                if receipt.tenders.iter().any(|it| it.is_approved_offline()) {
+                    customers.doubt_credit(&number);
+                }
             }
         }
         for tender in &receipt.tenders {

@@ -508,15 +508,19 @@ fn pending_work_at(
     if let Some(message) = super::sealed::pending_work(&process.lane) {
         return Some(format!("{message} ({name})"));
     }
-    let cards = process
-        .lane
-        .store
-        .view_tentative(|it| Ok((it.exposure()?.payments, it.due_write_offs()?.len())));
+    let cards = process.lane.store.view_tentative(|it| {
+        Ok((
+            it.exposure()?.payments,
+            it.due_write_offs()?.len()
+                + it.due_reclaims()?.len()
+                + it.due_safe_adjustments()?.len(),
+        ))
+    });
     if let Ok((waiting, unposted)) = cards
         && (waiting, unposted) != (0, 0)
     {
         return Some(format!(
-            "at {name}, {waiting} offline cards lack a result and {unposted} a write-off"
+            "at {name}, {waiting} offline cards lack a result and {unposted} postings are due"
         ));
     }
     let known = status.lanes.len();

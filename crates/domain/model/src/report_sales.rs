@@ -42,6 +42,9 @@ impl Tally {
 
             (Account::OverShort, _) => add(&mut self.over_short),
 
+            (Account::GiftCard(_), Account::WriteOffs) => {
+                self.unpaid_cards.amount.accumulate(&amount)
+            }
             (_, Account::WriteOffs) => add(&mut self.unpaid_cards),
             _ => {}
         }

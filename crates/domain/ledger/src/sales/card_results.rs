@@ -247,10 +247,10 @@ impl Rules<'_> {
         self.add_due_write_off(&record.payment.write_off(lost, was_pending - exposed), 1)?;
 
         for (number, minor) in before.iter().flat_map(OfflineCardRecord::claims) {
-            self.add_to_claim(number, -minor, 0)?;
+            self.claim_gift_card(number, -minor, record.payment.at.unix_ms)?;
         }
         for (number, minor) in record.claims() {
-            self.add_to_claim(number, minor, 0)?;
+            self.claim_gift_card(number, minor, record.payment.at.unix_ms)?;
         }
 
         if exposed == 0 && was_pending > 0 {

@@ -70,7 +70,7 @@ impl Rules<'_> {
             } => self.settle_offline_card(entry, payment, outcome, *at),
             CardEvent::CardWrittenOff { write_off, .. } => self.add_due_write_off(write_off, -1),
             CardEvent::GiftCardReclaimed { number, amount, .. } => {
-                self.add_to_claim(number, 0, amount.minor())
+                self.record_reclaim(number, amount.minor())
             }
             _ => Ok(()),
         }

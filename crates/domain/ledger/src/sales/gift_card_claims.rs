@@ -4,7 +4,7 @@
 //! value returns to it, from another store or by a refund. A card's balance never goes below zero for this, so the part
 //! that was spent in time remains a loss.
 
-use model::{Account, BearerCode};
+use model::{Account, BearerCode, LimitedResource};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
@@ -18,6 +18,8 @@ pub struct GiftCardClaim {
     pub number: BearerCode,
     pub claimed_minor: i64,
     pub taken_minor: i64,
+    /// The Unix millisecond of the latest payment that the claim is for.
+    pub paid_ms: u64,
 }
 
 impl StoreView<'_> {
@@ -33,7 +35,13 @@ impl StoreView<'_> {
         for claim in self.gift_card_claims()? {
             let balance = self.balance(&Account::GiftCard(claim.number.clone()))?;
             let unspent = balance.saturating_add(claim.taken_minor);
-            let target = unspent.min(claim.claimed_minor).max(0);
+
+            // A sale that has reserved part of the balance may still finish.
+            let escrow = self.escrow(&LimitedResource::GiftCard(claim.number.clone()))?;
+            let most = claim
+                .taken_minor
+                .saturating_add(self.available_units(&escrow)?);
+            let target = unspent.min(most).min(claim.claimed_minor).max(0);
 
             if target != claim.taken_minor {
                 due.push((claim.number, target.saturating_sub(claim.taken_minor)));
@@ -44,12 +52,30 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
-    /// Adds to the amounts that are claimed and taken from a gift card.
-    pub(crate) fn add_to_claim(
+    /// Adds to the amount that is claimed from a gift card for a payment at `paid_ms`.
+    pub(crate) fn claim_gift_card(
         &mut self,
         number: &BearerCode,
-        claimed_minor: i64,
-        taken_minor: i64,
+        minor: i64,
+        paid_ms: u64,
+    ) -> Result<()> {
+        self.change_claim(number, |claim| {
+            accumulate(&mut claim.claimed_minor, minor);
+            claim.paid_ms = claim.paid_ms.max(paid_ms);
+        })
+    }
+
+    pub(crate) fn record_reclaim(&mut self, number: &BearerCode, minor: i64) -> Result<()> {
+        if minor > 0 {
+            self.mark_shrunk(&LimitedResource::GiftCard(number.clone()))?;
+        }
+        self.change_claim(number, |claim| accumulate(&mut claim.taken_minor, minor))
+    }
+
+    fn change_claim(
+        &mut self,
+        number: &BearerCode,
+        change: impl FnOnce(&mut GiftCardClaim),
     ) -> Result<()> {
         let mut claims = self.view().gift_card_claims()?;
         let at = claims.partition_point(|claim| claim.number < *number);
@@ -60,12 +86,12 @@ impl Rules<'_> {
                     number: number.clone(),
                     claimed_minor: 0,
                     taken_minor: 0,
+                    paid_ms: 0,
                 },
             );
         }
 
-        accumulate(&mut claims[at].claimed_minor, claimed_minor);
-        accumulate(&mut claims[at].taken_minor, taken_minor);
+        change(&mut claims[at]);
         claims.retain(|claim| claim.claimed_minor != 0 || claim.taken_minor != 0);
         self.put_or_remove_row(Table::Meta, CLAIMS_KEY, &claims, !claims.is_empty())
     }

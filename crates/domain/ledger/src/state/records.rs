@@ -130,9 +130,9 @@ pub struct ReceiptRecord {
     /// numbered from 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub charged: BTreeMap<u32, CardTransaction>,
-    /// The merchant references of the offline payments that have not been approved, by tender number.
+    /// The merchant references of the offline payments, by tender number.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub unapproved: BTreeMap<u32, String>,
+    pub offline: BTreeMap<u32, String>,
     /// The amounts that were refunded to cards, by tender number.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refunded_minor: BTreeMap<u32, i64>,

@@ -155,12 +155,12 @@ pub async fn review(register: RegisterHandle) {
             tracing::debug!(%error, "failed to report overdue card payments");
         }
 
-        recall_claimed_balances(&register, &mut recalled_at).await;
+        let is_recalling = recall_claimed_balances(&register, &mut recalled_at).await;
 
         let due = core.tentative.view(due_postings);
         let due = due.inspect_err(|error| tracing::debug!(%error, "failed to read due postings"));
         let Ok(due) = due else { continue };
-        if is_settled && due.is_empty() {
+        if is_settled && due.is_empty() && !is_recalling {
             entry.await;
         }
         for input in due {
@@ -172,17 +172,21 @@ pub async fn review(register: RegisterHandle) {
 }
 
 /// Asks other stores for the gift card balances that this store has handed over, and now has a claim on. `asked_at` has
-/// the monotonic time of the latest request for each card.
+/// the monotonic time of the latest request for each card. Returns whether any is still away.
 async fn recall_claimed_balances(
     register: &RegisterHandle,
     asked_at: &mut BTreeMap<LimitedResource, Duration>,
-) {
+) -> bool {
     let core = &register.sources.core;
     let away = core.tentative.view(|store| {
         let mut away = Vec::new();
         for claim in store.gift_card_claims()? {
             let card = LimitedResource::GiftCard(claim.number);
-            if claim.claimed_minor > claim.taken_minor && store.gained_by_transfers(&card)? < 0 {
+            let is_recent = core.clock.wall_ms().saturating_sub(claim.paid_ms) < RETRIES_END_MS;
+            if is_recent
+                && claim.claimed_minor > claim.taken_minor
+                && store.gained_by_transfers(&card)? < 0
+            {
                 away.push(card);
             }
         }
@@ -191,16 +195,23 @@ async fn recall_claimed_balances(
     let away =
         away.inspect_err(|error| tracing::debug!(%error, "failed to read claims on gift cards"));
 
+    let Ok(away) = away else { return true };
+
     let now = core.clock.monotonic_time();
-    for card in away.into_iter().flatten() {
+    for card in &away {
         if asked_at
-            .get(&card)
+            .get(card)
             .is_none_or(|at| now >= *at + RECALL_INTERVAL)
         {
             asked_at.insert(card.clone(), now);
-            register.sources.chain.fetch(card, EXCHANGE_INTERVAL).await;
+            register
+                .sources
+                .chain
+                .fetch(card.clone(), EXCHANGE_INTERVAL)
+                .await;
         }
     }
+    !away.is_empty()
 }
 
 /// Returns the inputs that post what the store's books still lack.
