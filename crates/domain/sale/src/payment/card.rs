@@ -390,9 +390,14 @@ fn on_approved(
     ctx: &Context<'_>,
 ) -> Decision {
     let (amount, refund_of) = match &request.operation {
-        CardOperation::Pay { amount, .. } => {
-            let tip = approval.tip.unwrap_or(Money::zero(amount.currency()));
+        CardOperation::Pay { amount, tip } => {
             let cash_back = approval.cash_back.unwrap_or(Money::zero(amount.currency()));
+
+            // A terminal need not repeat the tip that it was asked to charge.
+            let is_charged = |tip: &Money| approval.amount - cash_back >= *amount + *tip;
+            approval.tip = approval.tip.or(tip.filter(is_charged));
+
+            let tip = approval.tip.unwrap_or(Money::zero(amount.currency()));
             // Anything that the terminal charges beyond the requested amount, tip and cash back is a surcharge.
             (min_amount(approval.amount - tip - cash_back, *amount), None)
         }
