@@ -335,11 +335,16 @@ impl RegisterEvent<'_> {
             }
             Event::Session(SessionEvent::SignedOut { at }) => Some((*at, None)),
             Event::Sale(SaleEvent::CartVoided { at, .. }) => Some((*at, cashier)),
+            Event::Sale(SaleEvent::Resumed { at, .. } | SaleEvent::Surrendered { at, .. }) => {
+                Some((*at, cashier))
+            }
+            Event::Card(model::CardEvent::CardWrittenOff { at, .. }) => Some((*at, None)),
             Event::Sale(SaleEvent::Suspended { by, at, .. })
             | Event::Drawer(
                 DrawerEvent::NoSale { by, at, .. }
                 | DrawerEvent::CashMoved { by, at, .. }
                 | DrawerEvent::TenderDropped { by, at, .. }
+                | DrawerEvent::TenderCorrected { by, at, .. }
                 | DrawerEvent::DrawerCounted { by, at, .. }
                 | DrawerEvent::DrawerOpened { by, at, .. },
             ) => Some((*at, Some(by))),

@@ -4,6 +4,8 @@
 //!   `void` rows instead. It also has a `tender` row for each tender and a `change` row.
 //! - A sale without a receipt has a `suspended` or `voided` row for each line. Discounts and taxes are known
 //!   only for quotes and orders.
+//! - Money that a `tender` row does not show has a `tip`, `surcharge`, `cash-back`, `prepayment`, `correction` or
+//!   `unpaid` row. A prepayment is reversed when its sale is resumed. A card's rows thus add up to what the bank receives.
 //! - A drawer count has a `count` row for each denomination, or a single `count` row for the total. It also
 //!   has an `over` or `short` row.
 
@@ -11,7 +13,7 @@ use std::io::{self, Write};
 
 use catalog::{CustomerId, RecordId};
 use itertools::{Itertools, chain};
-use model::{DrawerEvent, Event, Line, LineTotal, Receipt, TenderKind};
+use model::{Account, DrawerEvent, Event, Line, LineTotal, Receipt, TenderKind};
 use money::{Currency, Money};
 use reports::accounting::escape_formula;
 
@@ -62,19 +64,55 @@ pub fn write_event(
     out: &mut csv::Writer<impl Write>,
     event: &RegisterEvent<'_>,
 ) -> io::Result<bool> {
+    let others = other_amounts(event.event);
+    let mut writer;
+
     if let Some(receipt) = event.event.receipt() {
-        RowWriter::new(out, event, &receipt.id, receipt.customer.as_ref())
-            .write_receipt(receipt)?;
+        writer = RowWriter::new(out, event, &receipt.id, receipt.customer.as_ref());
+        writer.write_receipt(receipt)?;
     } else if let Some(unpaid) = event.unpaid_sale() {
         let customer = unpaid.cart.customer.as_ref().map(|(id, _)| id);
-        RowWriter::new(out, event, unpaid.ticket.unwrap_or_default(), customer)
-            .write_unpaid(&unpaid)?;
+        writer = RowWriter::new(out, event, unpaid.ticket.unwrap_or_default(), customer);
+        writer.write_unpaid(&unpaid)?;
     } else if let Event::Drawer(DrawerEvent::DrawerCounted { .. }) = event.event {
-        RowWriter::new(out, event, "", None).write_count(event)?;
+        writer = RowWriter::new(out, event, "", None);
+        writer.write_count(event)?;
+    } else if !others.is_empty() {
+        writer = RowWriter::new(out, event, "", None);
     } else {
         return Ok(false);
     }
+
+    for (kind, tender, amount) in others {
+        writer.amount_row(kind, &tender, amount)?;
+    }
     Ok(true)
+}
+
+/// Returns the kind, the tender and the amount of each row for money that is not among a receipt's tenders.
+fn other_amounts(event: &Event) -> Vec<(&'static str, TenderKind, Money)> {
+    let Some((dated, currency)) = event.postings().zip(event.posting_currency()) else {
+        return Vec::new();
+    };
+
+    let mut rows = Vec::new();
+    for posting in dated.postings.iter().filter(|it| it.amount != 0) {
+        let kind = match (&posting.from, &posting.to, event) {
+            (Account::Tips, ..) => "tip",
+            (Account::Surcharges, ..) => "surcharge",
+            (Account::Cash, Account::CardClearing(_), _) => "cash-back",
+            (Account::CardClearing(_), Account::WriteOffs, _) => "unpaid",
+            (Account::Prepaid(_) | Account::TakenOver, ..) => "prepayment",
+            (Account::Checkout, _, Event::Drawer(_)) => "correction",
+            _ => continue,
+        };
+        for (account, debit) in posting.debits() {
+            if let Some(tender) = account.class().tender_kind(&account.name()) {
+                rows.push((kind, tender, Money::from_minor(debit, currency)));
+            }
+        }
+    }
+    rows
 }
 
 fn optional_cell(value: Option<impl ToString>) -> String {

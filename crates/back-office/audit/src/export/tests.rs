@@ -197,6 +197,40 @@ fn exports_receipts_as_csv() {
     expect_file!["golden/receipts.csv"].assert_eq(&text);
 }
 
+#[test]
+fn the_card_rows_of_each_event_add_up_to_what_the_bank_receives() {
+    for_each_event(|register_event| {
+        let mut table = table::begin(Vec::new()).unwrap();
+        table::write_event(&mut table, register_event).unwrap();
+        let file = table.into_inner().unwrap();
+
+        let rows = csv::Reader::from_reader(&file[..])
+            .into_records()
+            .map(Result::unwrap);
+        let cards = rows.filter(|row| &row[22] == "card");
+        let exported: i64 = cards
+            .map(|row| {
+                Money::parse(&row[23], row[24].parse().unwrap())
+                    .unwrap()
+                    .minor()
+            })
+            .sum();
+
+        let mut sums = model::PostingSums::default();
+        let postings = register_event.event.postings();
+        postings
+            .iter()
+            .flat_map(|dated| &dated.postings)
+            .for_each(|one| sums.add(one));
+        assert_eq!(
+            exported,
+            sums.balance(model::AccountClass::CardClearing),
+            "{:?}",
+            register_event.event
+        );
+    });
+}
+
 /// Validates the output with `xmllint` if `LANEMESH_POSLOG_XSD` points to a copy of `POSLogV6.0.0.xsd`. The
 /// schema belongs to the standards body and is not included in this project.
 #[test]
