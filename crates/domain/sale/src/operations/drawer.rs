@@ -123,13 +123,12 @@ impl Decider<'_> {
         };
         self.require(action)?;
 
-        let mut day = self.today();
-        if [from, to].contains(&Drawer) {
+        let uses_drawer = [from, to].contains(&Drawer);
+        if uses_drawer {
             if self.register.drawer.is_none() {
                 return Err(Refusal::NoDrawer);
             }
             self.check_drawer_assigned()?;
-            day = super::day::drawer_day(self.register, self.ctx);
         }
 
         let amount = parse_movement_amount(amount, self.currency())?;
@@ -143,6 +142,11 @@ impl Decider<'_> {
             self.check_in_drawer(amount, self.register.contents.cash_minor)?;
         }
 
+        let day = if uses_drawer {
+            super::day::drawer_day(self.register, self.ctx)
+        } else {
+            self.today()
+        };
         Ok(vec![Event::Drawer(DrawerEvent::CashMoved {
             from,
             to,
