@@ -720,7 +720,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>79</SequenceNumber>
+  <SequenceNumber>80</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -737,7 +737,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>81</SequenceNumber>
+  <SequenceNumber>82</SequenceNumber>
   <OperatorID>102</OperatorID>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
   <ControlTransaction>
@@ -750,7 +750,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>84</SequenceNumber>
+  <SequenceNumber>85</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>EUR</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -767,7 +767,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>85</SequenceNumber>
+  <SequenceNumber>86</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -809,7 +809,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>90</SequenceNumber>
+  <SequenceNumber>93</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -827,7 +827,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>91</SequenceNumber>
+  <SequenceNumber>94</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -843,7 +843,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>92</SequenceNumber>
+  <SequenceNumber>95</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -859,7 +859,23 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>115</SequenceNumber>
+  <SequenceNumber>96</SequenceNumber>
+  <OperatorID>102</OperatorID>
+  <CurrencyCode>USD</CurrencyCode>
+  <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
+  <TenderControlTransaction>
+   <PaidOut TenderType="Cash">
+    <Amount Currency="USD">50.00</Amount>
+    <Reason>stamps</Reason>
+   </PaidOut>
+  </TenderControlTransaction>
+ </Transaction>
+ <Transaction>
+  <BusinessUnit>
+   <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
+  </BusinessUnit>
+  <WorkstationID TypeCode="POS">3</WorkstationID>
+  <SequenceNumber>121</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -875,7 +891,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>116</SequenceNumber>
+  <SequenceNumber>122</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -884,6 +900,42 @@
     <Amount Currency="USD">50.00</Amount>
     <Reason>stamps</Reason>
    </PaidOut>
+  </TenderControlTransaction>
+ </Transaction>
+ <Transaction>
+  <BusinessUnit>
+   <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
+  </BusinessUnit>
+  <WorkstationID TypeCode="POS">3</WorkstationID>
+  <SequenceNumber>123</SequenceNumber>
+  <OperatorID>102</OperatorID>
+  <CurrencyCode>USD</CurrencyCode>
+  <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
+  <TenderControlTransaction>
+   <TenderLoan TenderType="Cash">
+    <Totals TenderType="Cash">
+     <Amount Currency="USD">50.00</Amount>
+     <Reason>stamps</Reason>
+    </Totals>
+   </TenderLoan>
+  </TenderControlTransaction>
+ </Transaction>
+ <Transaction>
+  <BusinessUnit>
+   <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
+  </BusinessUnit>
+  <WorkstationID TypeCode="POS">3</WorkstationID>
+  <SequenceNumber>124</SequenceNumber>
+  <OperatorID>102</OperatorID>
+  <CurrencyCode>USD</CurrencyCode>
+  <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
+  <TenderControlTransaction>
+   <TenderPickup TenderType="Cash">
+    <Totals TenderType="Cash">
+     <Amount Currency="USD">50.00</Amount>
+     <Reason>stamps</Reason>
+    </Totals>
+   </TenderPickup>
   </TenderControlTransaction>
  </Transaction>
  <Transaction TypeCode="SaleTransaction">
@@ -891,7 +943,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>119</SequenceNumber>
+  <SequenceNumber>127</SequenceNumber>
   <CurrencyCode>USD</CurrencyCode>
   <RetailTransaction TransactionStatus="Canceled">
    <LineItem>
@@ -928,7 +980,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>120</SequenceNumber>
+  <SequenceNumber>128</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
