@@ -8,8 +8,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    BearerCode, BusinessDay, CartId, FundOrigin, InheritedCardRequest, LocalTime, Receipt,
-    ReceiptId, Tender, truncate_text,
+    BearerCode, BusinessDay, CartId, InheritedCardRequest, LocalTime, Receipt, ReceiptId, Tender,
+    truncate_text,
 };
 
 /// The maximum number of deferred card requests that the lane keeps retrying. Older requests are left to
@@ -409,8 +409,9 @@ impl Receipt {
     pub fn gift_card_loads(&self, tender: u32) -> Vec<(BearerCode, i64)> {
         let mut funds = self.funding();
         funds.retain(|fund| {
-            matches!(&fund.origin, FundOrigin::Card(charge)
-            if charge.source.tender == tender && *charge.source.receipt == *self.full_code())
+            fund.origin.charge().is_some_and(|charge| {
+                charge.source.tender == tender && *charge.source.receipt == *self.full_code()
+            })
         });
 
         let loads = funds.into_iter().filter_map(|fund| {

@@ -494,6 +494,14 @@ impl FundOrigin {
         }
     }
 
+    /// Returns the charge, if this is a payment at a connected card terminal.
+    pub fn charge(&self) -> Option<&CardCharge> {
+        match self {
+            FundOrigin::Card(charge) => Some(charge),
+            _ => None,
+        }
+    }
+
     /// Returns the kind of tender whose properties apply to this origin.
     pub fn kind(&self) -> TenderKind {
         match self {

@@ -9,7 +9,7 @@ use catalog::EmployeeId;
 
 use money::Money;
 
-use crate::{Fund, FundOrigin, Receipt};
+use crate::{Fund, Receipt};
 
 /// Returns the key of a cashier's daily sum of [`Receipt::unverified_minor`], for use with
 /// `sale::StoreQueries::daily_total_minor`.
@@ -48,9 +48,7 @@ impl Receipt {
                     .saturating_add(sum_unverified(funds))
                     .saturating_add(charged_again);
 
-                let cards = funds
-                    .iter()
-                    .filter(|fund| matches!(fund.origin, FundOrigin::Card(_)));
+                let cards = funds.iter().filter(|fund| fund.origin.charge().is_some());
                 brought_by_cards = brought_by_cards.saturating_add(sum_unverified(cards));
             }
         }

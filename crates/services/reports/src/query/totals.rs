@@ -383,11 +383,12 @@ pub fn tenders(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<TenderRep
     let offline = ranked(db, filter, Kind::OfflineCards, "sum(total)", RowRange::ALL)?;
 
     let rows = sums.into_iter().map(|(id, currency, sum)| {
-        let kind = id.parse().map_err(ReportError)?;
+        let kind: model::TenderKind = id.parse().map_err(ReportError)?;
+        let is_at_terminal = kind.properties().location == model::TenderLocation::Terminal;
         let [pending, lost] = ["pending", "lost"].map(|state| {
             let found = offline
                 .iter()
-                .find(|it| kind == model::TenderKind::Card && it.0 == state && it.1 == currency);
+                .find(|it| is_at_terminal && it.0 == state && it.1 == currency);
             found.map_or(0, |it| it.2.total)
         });
         let received = sum.gross.saturating_sub(pending).saturating_sub(lost);
