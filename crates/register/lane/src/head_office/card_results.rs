@@ -145,28 +145,33 @@ pub async fn review(register: RegisterHandle) {
             let reference = record.payment.card.reference.clone();
             now >= *noticed_at.entry(reference).or_insert(now) + core.timeouts.overdue_grace
         });
-        let overdue = page.into_iter().map(|record| CardResult {
+        let overdue = Vec::from_iter(page.into_iter().map(|record| CardResult {
             reference: record.payment.card.reference,
             outcome: CardOutcome::Overdue,
-        });
-        if !core.time.is_in_doubt()
-            && let Err(error) = record(&register, overdue.collect(), None, false).await
+        }));
+        if !overdue.is_empty()
+            && !core.time.is_in_doubt()
+            && let Err(error) = record(&register, overdue, None, false).await
         {
             tracing::debug!(%error, "failed to report overdue card payments");
         }
 
-        let is_recalling = recall_claimed_balances(&register, &mut recalled_at).await;
-
-        let due = core.tentative.view(due_postings);
+        let due = core.tentative.view(|store| {
+            let has_claims = !store.gift_card_claims()?.is_empty();
+            Ok((due_postings(store, has_claims)?, has_claims))
+        });
         let due = due.inspect_err(|error| tracing::debug!(%error, "failed to read due postings"));
-        let Ok(due) = due else { continue };
-        if is_settled && due.is_empty() && !is_recalling {
-            entry.await;
-        }
+        let Ok((due, has_claims)) = due else { continue };
+        let is_idle = is_settled && due.is_empty();
         for input in due {
             if let Ok(done) = register.submit(input).await {
                 register.flush_signal.flush(done.seq);
             }
+        }
+
+        let is_recalling = has_claims && recall_claimed_balances(&register, &mut recalled_at).await;
+        if is_idle && !is_recalling {
+            entry.await;
         }
     }
 }
@@ -215,7 +220,7 @@ async fn recall_claimed_balances(
 }
 
 /// Returns the inputs that post what the store's books still lack.
-fn due_postings(store: &StoreView<'_>) -> Result<Vec<Input>, TableError> {
+fn due_postings(store: &StoreView<'_>, has_claims: bool) -> Result<Vec<Input>, TableError> {
     let mut inputs = Vec::new();
 
     let mut write_offs = store.due_write_offs()?;
@@ -225,7 +230,11 @@ fn due_postings(store: &StoreView<'_>) -> Result<Vec<Input>, TableError> {
         inputs.push(Input::WriteOffs(write_offs));
     }
 
-    let reclaims = store.due_reclaims()?;
+    let reclaims = if has_claims {
+        store.due_reclaims()?
+    } else {
+        Vec::new()
+    };
     if !reclaims.is_empty() {
         inputs.push(Input::Reclaims(reclaims));
     }
