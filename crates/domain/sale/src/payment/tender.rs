@@ -19,7 +19,7 @@ use crate::input::{min_amount, parse_amount};
 use crate::operations::costs::cost_receipt;
 use crate::payment::{ebt, funding};
 use crate::pricing::{reprice, terms};
-use crate::returns::refunds::RefundPlan;
+use crate::returns::refunds::{RefundPlan, unpaid_rounding};
 use crate::returns::{lookup, portions, receipted, unreceipted};
 use crate::{Context, Decider, Decision, Result, price_cart, register};
 
@@ -491,7 +491,7 @@ impl Decider<'_> {
             if !exact.is_negative() {
                 return catalog::round_to_cash(exact, step);
             }
-            let owed = exact - portions::unpaid_rounding(&paying.cart, step, self.ctx);
+            let owed = exact - unpaid_rounding(&paying.cart, step, self.ctx);
             min_amount(catalog::round_to_cash(owed, step), self.money(0))
         };
 

@@ -4,7 +4,7 @@
 //! whichever lanes and stores returned the others. Their value is drawn from the funding of their own receipt:
 //! first from the funds tied to the line, in proportion, and then from the shared funds in refund order.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use model::{
     Cart, CartEvent, Fund, FundOrigin, Line, LinePortion, LineTotal, Portion, ReceiptId, Refusal,
@@ -56,25 +56,6 @@ pub(crate) fn take(
     };
     let (value, line_value) = (-cost.value_minor(line), remaining.value_minor(line));
     Some(split_off(sold, part, cost, (value, line_value), is_gift))
-}
-
-/// Returns what rounding has withheld from the earlier cash refunds of the receipts that a sale returns, or a negative
-/// amount if it has added to them. The next refund makes up for it, so a receipt's refunds are rounded as a whole.
-pub(crate) fn unpaid_rounding(cart: &Cart, step_minor: i64, ctx: &Context<'_>) -> Money {
-    let returns = cart.live_lines().filter_map(Line::receipted_return);
-    let receipts = BTreeSet::from_iter(returns.map(|(receipt, ..)| receipt));
-
-    let mut unpaid = ctx.money(0);
-    for sold in receipts.into_iter().filter_map(|id| ctx.live.receipt(id)) {
-        let funds = (0..).zip(sold.receipt.funding());
-        let cash = funds.filter(|(_, fund)| fund.origin == FundOrigin::Cash);
-        let taken =
-            cash.map(|(index, fund)| fund.minor.saturating_sub(sold.remainder.fund_minor(index)));
-
-        let refunded = ctx.money(taken.fold(0, i64::saturating_add));
-        unpaid += refunded - catalog::round_to_cash(refunded, step_minor);
-    }
-    unpaid
 }
 
 /// Splits `amount` off what remains of a line's price and tax, but none of its units. Deposits and promotions stay

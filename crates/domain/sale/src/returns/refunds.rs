@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use catalog::{CustomerId, Permission};
 use model::{
-    CardCharge, Cart, CartEvent, CartPhase, Event, Fund, FundOrigin, RefundOption, Refusal,
+    CardCharge, Cart, CartEvent, CartPhase, Event, Fund, FundOrigin, Line, RefundOption, Refusal,
     Register, StoreId, Tender, TenderKind, Totals, sum_unverified,
 };
 use money::{Currency, Money};
@@ -215,6 +215,25 @@ impl RefundPlan {
             _ => None,
         })
     }
+}
+
+/// Returns what rounding has withheld from the earlier cash refunds of the receipts that a sale returns, or a negative
+/// amount if it has added to them. The next refund makes up for it, so a receipt's refunds are rounded as a whole.
+pub(crate) fn unpaid_rounding(cart: &Cart, step_minor: i64, ctx: &Context<'_>) -> Money {
+    let returns = cart.live_lines().filter_map(Line::receipted_return);
+    let receipts = BTreeSet::from_iter(returns.map(|(receipt, ..)| receipt));
+
+    let mut unpaid = ctx.money(0);
+    for sold in receipts.into_iter().filter_map(|id| ctx.live.receipt(id)) {
+        let funds = (0..).zip(sold.receipt.funding());
+        let cash = funds.filter(|(_, fund)| fund.origin == FundOrigin::Cash);
+        let taken =
+            cash.map(|(index, fund)| fund.minor.saturating_sub(sold.remainder.fund_minor(index)));
+
+        let refunded = ctx.money(taken.fold(0, i64::saturating_add));
+        unpaid += refunded - catalog::round_to_cash(refunded, step_minor);
+    }
+    unpaid
 }
 
 /// Returns the tenders to offer for the open sale's refund: the next original tender, followed by cash and store
