@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The key, number and name of each account, unless the settings map it to another.
-pub const DEFAULT_ACCOUNTS: [(&str, &str, &str); 37] = [
+pub const DEFAULT_ACCOUNTS: [(&str, &str, &str); 38] = [
     ("cash", "1000", "Cash in Drawers"),
     ("change-fund", "1010", "Change Fund"),
     ("safe", "1020", "Cash in Safe"),
@@ -22,6 +22,7 @@ pub const DEFAULT_ACCOUNTS: [(&str, &str, &str); 37] = [
     ("custom-tender", "1140", "Other Tender Clearing"),
     ("receivable", "1200", "Customer Accounts"),
     ("other-store", "1300", "Due from Other Stores"),
+    ("other-store-debts", "1300", "Due from Other Stores"),
     ("inventory", "1400", "Inventory"),
     ("accrued-purchases", "2050", "Goods Received Not Invoiced"),
     ("tax", "2100", "Sales Tax Collected"),

@@ -177,6 +177,12 @@ impl Country {
         found.map_or(0, |(step, _)| *step)
     }
 
+    /// Returns the increment to which a store may choose to round cash payments, in minor units. The United States
+    /// stopped minting pennies in November 2025, and has no national rule.
+    pub fn optional_cash_rounding_minor(&self) -> Option<i64> {
+        self.is_in(UNITED_STATES).then_some(5)
+    }
+
     /// Returns the minimum ages for buying alcohol, if they are known.
     pub fn drinking_ages(&self) -> Option<DrinkingAges> {
         let &(beer_and_wine, spirits, _) = DRINKING_AGES.iter().find(|row| self.is_in(row.2))?;

@@ -9,10 +9,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 
-use crate::RecordId;
 use crate::dates::{is_date, parse_month_and_day};
 use crate::item::text_id;
 use crate::matching::{digits_of, fold_text, name_matches, phone_matches};
+use crate::{Country, CountryCode, RecordId};
 
 text_id!(
     /// Identifies a customer in any chain. It starts with the number on their loyalty card. See [`RecordId`].
@@ -138,6 +138,14 @@ pub struct CustomerDetail {
     /// The last day of the tax exemption as an ISO 8601 date, or `None` if it does not expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exempt_until: Option<String>,
+    /// The address on invoices, with commas between its lines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub billing_address: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub billing_country: Option<CountryCode>,
+    /// The tax number on invoices, such as a VAT ID.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tax_number: Option<String>,
 }
 
 impl CustomerDetail {
@@ -200,6 +208,12 @@ pub enum CustomerField {
     ExemptUntil,
     /// A note for the store's staff.
     Note,
+    /// The address on invoices, with commas between its lines.
+    BillingAddress,
+    /// An ISO 3166-1 code, such as `GB`.
+    BillingCountry,
+    /// The tax number on invoices, such as a VAT ID.
+    TaxNumber,
 }
 
 /// An invalid value for a customer field.
@@ -232,6 +246,9 @@ impl CustomerField {
             | CustomerField::Email
             | CustomerField::Birthday
             | CustomerField::Consent
+            | CustomerField::BillingAddress
+            | CustomerField::BillingCountry
+            | CustomerField::TaxNumber
             | CustomerField::Note => false,
             CustomerField::Tier
             | CustomerField::Groups
@@ -308,6 +325,18 @@ impl Customer {
             }
             CustomerField::ExemptUntil => detail.exempt_until = value,
             CustomerField::Note => detail.note = value,
+            CustomerField::BillingAddress => detail.billing_address = value,
+            CustomerField::BillingCountry => {
+                let code = text
+                    .parse::<CountryCode>()
+                    .ok()
+                    .filter(|code| Country::find(code.as_str()).is_some());
+                if value.is_some() && code.is_none() {
+                    return Err(invalid(row::WRITE_COUNTRY_CODE));
+                }
+                detail.billing_country = code;
+            }
+            CustomerField::TaxNumber => detail.tax_number = value,
         }
         Ok(())
     }
@@ -339,6 +368,11 @@ impl Customer {
             CustomerField::Exemption => detail.exemption.clone().unwrap_or_default(),
             CustomerField::ExemptUntil => detail.exempt_until.clone().unwrap_or_default(),
             CustomerField::Note => detail.note.clone().unwrap_or_default(),
+            CustomerField::BillingAddress => detail.billing_address.clone().unwrap_or_default(),
+            CustomerField::BillingCountry => {
+                detail.billing_country.map(String::from).unwrap_or_default()
+            }
+            CustomerField::TaxNumber => detail.tax_number.clone().unwrap_or_default(),
         }
     }
 
@@ -468,6 +502,9 @@ mod tests {
             (CustomerField::Exemption, "EX-17"),
             (CustomerField::ExemptUntil, "2028-02-29"),
             (CustomerField::Note, "Allergic to nuts"),
+            (CustomerField::BillingAddress, "1 High Street, Bath BA1 1AA"),
+            (CustomerField::BillingCountry, "GB"),
+            (CustomerField::TaxNumber, "GB123456789"),
         ];
         assert_eq!(values.map(|(field, _)| field), CustomerField::ALL);
         let ada = customer(&values);

@@ -100,6 +100,61 @@ impl CardOperation {
         }
     }
 
+    /// Returns the charge that a refund or reversal pays back.
+    pub fn original(&self) -> Option<&CardTransaction> {
+        match self {
+            CardOperation::Refund { original, .. } | CardOperation::Reverse { original, .. } => {
+                Some(original)
+            }
+            CardOperation::Pay { .. } | CardOperation::Reject { .. } => None,
+        }
+    }
+
+    /// Whether this is a refund or a reversal. Once deferred, it counts as made, and the lane completes it.
+    pub fn pays_back(&self) -> bool {
+        self.original().is_some()
+    }
+
+    /// Returns the tender on an earlier receipt that this operation pays back.
+    pub fn source(&self) -> Option<&CardTenderRef> {
+        match self {
+            CardOperation::Refund { source, .. } | CardOperation::Reverse { source, .. } => {
+                source.as_ref()
+            }
+            CardOperation::Pay { .. } | CardOperation::Reject { .. } => None,
+        }
+    }
+
+    /// Returns the amount that moves on the card, which includes any tip that the request names.
+    pub fn total(&self) -> Money {
+        match self {
+            CardOperation::Pay {
+                amount,
+                tip: Some(tip),
+            }
+            | CardOperation::Refund {
+                amount,
+                tip: Some(tip),
+                ..
+            } => *amount + *tip,
+            _ => self.amount(),
+        }
+    }
+
+    /// Whether this is a reversal that no cashier will ask for again, so that the lane must retry it until it has reached
+    /// the terminal.
+    pub fn is_unattended(&self) -> bool {
+        matches!(
+            self,
+            CardOperation::Reject { .. }
+                | CardOperation::Reverse {
+                    tender: None,
+                    source: None,
+                    ..
+                }
+        )
+    }
+
     /// Returns the transaction that this operation reverses in full.
     pub fn reversed(&self) -> Option<&CardTransaction> {
         match self {
@@ -127,12 +182,28 @@ pub struct CardRequest {
     /// repeating the operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inherited: Option<InheritedCardRequest>,
+    /// The provider's id for the payment, if it issues one in advance. See [`crate::CardEvent::CardIntentCreated`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub intent: Option<String>,
     pub operation: CardOperation,
     pub by: EmployeeId,
     pub at: LocalTime,
 }
 
 impl CardRequest {
+    /// Returns the payment that results from this request's approval.
+    pub fn to_payment(&self, approval: CardApproval) -> CardPayment {
+        CardPayment {
+            number: self.number,
+            reference: self.reference.clone(),
+            terminal: self.terminal.clone(),
+            route: self.route.clone(),
+            approval,
+            refund_of: None,
+            over_limit: false,
+        }
+    }
+
     /// Returns the meaning of `response` to the cashier. The successful reversal of an approval over the limit is
     /// a declined payment, and its failure is an approved one.
     pub fn outcome(&self, response: &CardResponse) -> CardResponse {
@@ -141,7 +212,7 @@ impl CardRequest {
                 let reason = reason.clone();
                 CardResponse::Declined {
                     reason,
-                    by_issuer: false,
+                    cause: DeclineCause::Other,
                 }
             }
             (CardOperation::Reject { card, .. }, CardResponse::Declined { .. }) => {
@@ -272,12 +343,24 @@ pub enum CardResponse {
     /// The operation definitely failed.
     Declined {
         reason: String,
-        /// Whether the card was refused, so that another card may work. Otherwise, the terminal or the store failed to take it.
         #[serde(default, skip_serializing_if = "crate::is_default")]
-        by_issuer: bool,
+        cause: DeclineCause,
     },
     /// The terminal did not report the outcome, so the operation may have succeeded.
     Unknown { reason: String },
+}
+
+/// The reason that an operation failed, as far as it decides what to do next.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum DeclineCause {
+    /// The card was refused, so another card may work.
+    Issuer,
+    /// The terminal or its provider cannot be reached, so a standalone terminal may work.
+    Unreachable,
+    /// The terminal or the store failed to take the card.
+    #[default]
+    Other,
 }
 
 /// A card payment, or a refund if the tender's amount is negative.
@@ -308,6 +391,11 @@ impl CardPayment {
     }
 }
 
+/// Returns the text with which all of a store's merchant references begin.
+pub fn merchant_reference_prefix(store: crate::StoreId) -> String {
+    format!("S{}-", store.short())
+}
+
 /// A card request that is in flight or was deferred for manual review.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PendingCardRequest {
@@ -333,6 +421,7 @@ pub struct CardState {
     #[schemars(extend("maxProperties" = DEFERRED_CARDS_MAX))]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deferred: BTreeMap<u64, PendingCardRequest>,
+
     /// Whether this lane's terminal gave its last approval of the day without reaching the bank.
     #[serde(skip_serializing_if = "crate::is_default")]
     pub is_offline: bool,
@@ -374,9 +463,7 @@ impl CardState {
             }
             (CardResponse::Unknown { .. }, None) => {}
             (_, Some(_)) => self.in_flight = None,
-            (_, None) => {
-                self.deferred.remove(&number);
-            }
+            (_, None) => drop(self.deferred.remove(&number)),
         }
     }
 }

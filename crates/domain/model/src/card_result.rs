@@ -33,14 +33,18 @@ pub enum CardOutcome {
 }
 
 impl CardOutcome {
-    pub fn supersedes(&self, earlier: Option<&CardOutcome>) -> bool {
-        let rank = |outcome: &CardOutcome| match outcome {
+    /// Returns the position among the variants. An outcome supersedes those with a lower one.
+    pub fn precedence(&self) -> u32 {
+        match self {
             CardOutcome::Overdue => 0,
             CardOutcome::Declined { .. } => 1,
             CardOutcome::Approved { .. } => 2,
             CardOutcome::Withdrawn { .. } => 3,
-        };
-        Some(rank(self)) > earlier.map(rank)
+        }
+    }
+
+    pub fn supersedes(&self, earlier: Option<&CardOutcome>) -> bool {
+        Some(self.precedence()) > earlier.map(CardOutcome::precedence)
     }
 
     /// Removes anything that looks like a card number and truncates long text.

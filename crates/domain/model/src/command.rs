@@ -303,7 +303,7 @@ by_topic! {
             /// reports that it has approved nothing.
             CancelCard,
             /// Continues the sale without a card payment whose outcome is unknown, and defers that payment for manual
-            /// review.
+            /// review. A deferred refund counts as made, and the lane completes it.
             DeferCard { reason: String },
         }
 

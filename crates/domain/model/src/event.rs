@@ -450,6 +450,9 @@ by_topic! {
         Card(CardEvent) {
             /// A request was made to the card terminal. It is sent once this event is durable.
             CardRequested { request: Box<CardRequest> },
+            /// The provider has issued an id for the payment in flight. The terminal sees the payment only once this event
+            /// is durable, so that its outcome can always be looked up.
+            CardIntentCreated { number: u64, intent: String, at: LocalTime },
             /// The cashier asked to cancel the request in flight.
             CardCanceled { number: u64, by: EmployeeId, at: LocalTime },
             /// The card terminal responded to a request.
@@ -543,6 +546,9 @@ by_topic! {
             },
             /// The store's leader posted what the safe's counts of one day have found, or a correction of that.
             SafeAdjusted { adjustment: SafeAdjustment, currency: Currency, at: LocalTime },
+            /// The leader posted the balances that erased customers have left. If two leaders both post them, the next
+            /// one reverses the surplus.
+            BalancesWrittenOff { balances: crate::ErasedBalances, currency: Currency, day: BusinessDay, at: LocalTime },
             /// Foreign cash, checks or vouchers were moved to the safe.
             TenderDropped {
                 kind: DrawerKey,
@@ -714,6 +720,13 @@ currency: Currency,
             CustomerErased { customer: CustomerId, reason: String, by: EmployeeId, at: LocalTime },
             /// A customer needs a manager's review.
             CustomerFlagged { customer: CustomerId, concern: CustomerConcern },
+            /// An invoice or a credit note was issued. It posts nothing.
+            InvoiceIssued {
+                invoice: Box<crate::Invoice>,
+                /// The details for the customer directory, unless it already has them. They are never journaled.
+                #[serde(skip)]
+                buyer: Option<Box<crate::KeptBuyer>>,
+            },
         }
 
         /// Training mode.

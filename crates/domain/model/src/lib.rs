@@ -20,6 +20,7 @@ mod figures;
 mod funding;
 mod history;
 mod ids;
+mod invoice;
 mod keys;
 mod masking;
 mod opening_balance;
@@ -62,7 +63,8 @@ pub use bearer_code::BearerCode;
 pub use books::{AccountChange, AccountChanges, BookSettings, ClosedBooks};
 pub use card::{
     CardApproval, CardOperation, CardPayment, CardRequest, CardResponse, CardState, CardTenderRef,
-    CardTransaction, OfflineCardPayment, PendingCardRequest,
+    CardTransaction, DeclineCause, OfflineCardPayment, PendingCardRequest,
+    merchant_reference_prefix,
 };
 pub use card_result::{CardOutcome, CardResult, CardWriteOff, OfflineExposure};
 pub use cash::{CashPlace, SafeAdjustment};
@@ -89,14 +91,18 @@ pub use funding::{
 };
 pub use history::{PurchaseHistory, ReturnedQuantities, unreturned_pieces};
 pub use ids::{CartId, IdError, LaneId, ReceiptId, StoreId};
+pub use invoice::{
+    Invoice, InvoiceAmounts, InvoiceLine, InvoiceParty, InvoiceTax, KeptBuyer, LinePart,
+    TaxedAmount,
+};
 pub use keys::{Keys, RefusedKey};
 pub use masking::{MaskCodes, MaskedCode};
 pub use opening_balance::OpeningBalance;
 pub use pin_attempts::{WrongPins, placeholder_employee_id, recovery_attempt_id};
 pub use points::{parse_points_key, points_key};
 pub use posting::{
-    Account, AccountClass, AccountGroup, AccountKind, AccountUnit, DatedPostings, ItemLine,
-    Posting, PostingSum, PostingSums, TaxRow, TaxRows, tax_label,
+    Account, AccountClass, AccountGroup, AccountKind, AccountUnit, DatedPostings, ErasedBalances,
+    ItemLine, Posting, PostingSum, PostingSums, TaxRow, TaxRows, tax_label,
 };
 pub use price::{
     LineTotal, PointsTotal, PriceCheck, PromotionTotal, TaxDetail, TaxPartTotal, TaxRules,

@@ -77,6 +77,8 @@ pub enum Account {
     Receivable(CustomerId),
     /// The settlement with another store of the chain.
     OtherStore(StoreId),
+    /// The part of that settlement that is for customers' debts on account.
+    OtherStoreDebts(StoreId),
     Inventory,
 
     /// Goods that were received but not invoiced yet. The suppliers' bills clear it.
@@ -191,6 +193,7 @@ impl AccountClass {
             | C::TakenOver
             | C::Receivable
             | C::OtherStore
+            | C::OtherStoreDebts
             | C::Inventory => AccountKind::Asset,
             C::GiftCard
             | C::StoreCredit
@@ -286,9 +289,9 @@ impl Account {
             | Account::Voids(name) => name.into(),
             Account::DrawerItems(key) | Account::FaceValue(key) => key.to_string().into(),
             Account::Discounts { sponsor, .. } => sponsor.as_deref().unwrap_or_default().into(),
-            Account::OtherStore(store) | Account::OtherStorePoints(store) => {
-                store.to_string().into()
-            }
+            Account::OtherStore(store)
+            | Account::OtherStoreDebts(store)
+            | Account::OtherStorePoints(store) => store.to_string().into(),
             _ => "".into(),
         }
     }
@@ -332,4 +335,23 @@ pub struct DatedPostings {
     /// `None` if no posting is in money.
     pub currency: Option<Currency>,
     pub postings: Vec<Posting>,
+}
+
+/// The sum of the balances that erased customers have left.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ErasedBalances {
+    /// The amount that they owed on account, in minor units. A credit is negative.
+    pub owed_minor: i64,
+    pub points: i64,
+}
+
+impl ErasedBalances {
+    /// Adds a debit to a customer's account or points. Other accounts are ignored.
+    pub fn add_debit(&mut self, account: &Account, debit: i64) {
+        match account {
+            Account::Receivable(_) => self.owed_minor = self.owed_minor.saturating_add(debit),
+            Account::Points(_) => self.points = self.points.saturating_sub(debit),
+            _ => {}
+        }
+    }
 }

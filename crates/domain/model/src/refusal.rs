@@ -244,6 +244,11 @@ worded! {
         NoTerminal,
         RefundAtRegister { register: String },
         TerminalBusy { amount: Money },
+
+        /// The card payment to refund was approved offline and declined later.
+        NeverPaid,
+        /// The void includes a card's tip, which no other tender can pay back.
+        TipOnCard,
         NoCardRequest,
         PaidByCard { number: u32 },
         CardRefunded,

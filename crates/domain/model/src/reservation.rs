@@ -48,6 +48,9 @@ pub struct Risk {
     /// The next sequence number in each lane's journal, as seen by this lane. The store does not report a
     /// conflict until it has applied all entries before these numbers.
     pub seen: Vec<(LaneId, u64)>,
+    /// Whether the risk includes a gift card balance that another store has yet to hand over.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_other_store: bool,
 }
 
 /// The value of the resources that a lane used without confirmation from the store. Covers only the last

@@ -195,7 +195,11 @@ impl Tally {
         // These belong in the books, but are not part of a register's takings.
         if matches!(
             event,
-            Event::Drawer(DrawerEvent::BalancesOpened { .. } | DrawerEvent::SafeAdjusted { .. })
+            Event::Drawer(
+                DrawerEvent::BalancesOpened { .. }
+                    | DrawerEvent::BalancesWrittenOff { .. }
+                    | DrawerEvent::SafeAdjusted { .. }
+            )
         ) {
             return;
         }

@@ -125,6 +125,9 @@ const CUSTOMER_COLUMNS: &[&str] = &[
     "exempt_until",
     "note",
     "consent",
+    "billing_address",
+    "billing_country",
+    "tax_number",
 ];
 /// Fields that can take their values from more than one column.
 const MULTI_COLUMN_FIELDS: [&str; 4] = ["gtin", "option", "option_name", "tax_flag"];

@@ -250,6 +250,7 @@ impl Event {
                 DrawerEvent::DrawerOpened { day, .. }
                 | DrawerEvent::CashMoved { day, .. }
                 | DrawerEvent::BalancesOpened { day, .. }
+                | DrawerEvent::BalancesWrittenOff { day, .. }
                 | DrawerEvent::TenderDropped { day, .. }
                 | DrawerEvent::TenderCorrected { day, .. }
                 | DrawerEvent::DrawerCounted { day, .. },
@@ -371,6 +372,18 @@ fn drawer_postings(event: &DrawerEvent) -> Option<(Option<Currency>, Postings)> 
         } if !balances.is_empty() => {
             let postings = balances.iter().map(OpeningBalance::posting);
             Some((Some(*currency), Postings(postings.collect())))
+        }
+        DrawerEvent::BalancesWrittenOff {
+            balances, currency, ..
+        } => {
+            // The sums belong to no customer number, and only their classes reach the books.
+            let debt = Account::Receivable("".into());
+            let points = Account::Points("".into());
+
+            let mut all = Postings::default();
+            all.add(debt, Account::WriteOffs, balances.owed_minor);
+            all.add(Account::PointsIssued, points, balances.points);
+            Some((Some(*currency), all))
         }
         DrawerEvent::TenderCorrected {
             correction,

@@ -7,7 +7,7 @@ use catalog::TaxThreshold;
 use money::{Money, Rate, Rounding, apportion};
 
 use super::{Account, Posting};
-use crate::{Figures, Line, LineTotal, Receipt, TaxPartTotal};
+use crate::{Figures, InvoiceTax, Line, LineTotal, Receipt, TaxPartTotal, TaxedAmount};
 
 /// A line that sells, returns or voids an item. Gift cards and account payments are not items.
 #[derive(Clone, Copy)]
@@ -50,6 +50,29 @@ impl Assessment<'_> {
         }
     }
 
+    /// Returns the rest of `assessed`, without any tax that was taken off the price.
+    fn untaxed(&self) -> i64 {
+        let deducted = if self.is_exempt { self.tax } else { 0 };
+        self.assessed - self.taxed() + deducted
+    }
+
+    /// Returns the amount and the tax as an invoice states them. The rate is that of the authorities that levy the tax.
+    fn to_taxed_amount(&self, is_untaxed: bool, currency: money::Currency) -> TaxedAmount {
+        let levied = self.parts.iter().filter(|part| !part.taxable.is_zero());
+        let rate = Rate::from_millionths(levied.map(|part| part.rate.millionths()).sum());
+        let rate = rate.filter(|_| !self.parts.is_empty()).unwrap_or(self.rate);
+
+        let (category, net) = if self.taxed() != 0 && rate != Rate::ZERO {
+            (InvoiceTax::Standard(rate), self.base(self.taxed()))
+        } else if self.rate == Rate::ZERO && !self.is_exempt && !is_untaxed {
+            (InvoiceTax::ZeroRated, self.assessed)
+        } else {
+            (InvoiceTax::Exempt, 0)
+        };
+        let [net, tax] = [net, self.collected()].map(|minor| Money::from_minor(minor, currency));
+        TaxedAmount { category, net, tax }
+    }
+
     /// Returns an amount that was taxed, without the tax that it includes.
     fn base(&self, taxed: i64) -> i64 {
         let included = if self.is_included { self.tax } else { 0 };
@@ -60,6 +83,14 @@ impl Assessment<'_> {
 /// Limits an amount to the range from zero to `bound`, which may be negative.
 fn limit(amount: i64, bound: i64) -> i64 {
     amount.clamp(bound.min(0), bound.max(0))
+}
+
+/// Makes `amounts` add up to `total` by changing the first one that is not zero.
+fn absorb_rounding(total: i64, mut amounts: Vec<i64>) -> Vec<i64> {
+    let difference = total - amounts.iter().sum::<i64>();
+    let first = amounts.iter().position(|amount| *amount != 0);
+    amounts[first.unwrap_or(0)] += difference;
+    amounts
 }
 
 impl<'a> ItemLine<'a> {
@@ -167,6 +198,53 @@ impl<'a> ItemLine<'a> {
         limit(net - ebt - (assessed - taxed), net)
     }
 
+    /// Divides what the customer paid for the line into its price in each tax category, and its deposit.
+    pub(crate) fn taxed_amounts(&self) -> (Vec<TaxedAmount>, Option<TaxedAmount>) {
+        let currency = self.total.tax.currency();
+        let money = |minor| Money::from_minor(minor, currency);
+        let untaxed = |net| TaxedAmount {
+            category: InvoiceTax::Exempt,
+            net,
+            tax: money(0),
+        };
+
+        let is_untaxed = self.line.tax.id.is_untaxed() && self.total.tax_detail.split.is_empty();
+        let mut prices = Vec::new();
+        for assessment in self.assessments() {
+            assessment
+                .to_taxed_amount(is_untaxed, currency)
+                .add_to(&mut prices);
+        }
+
+        // A deposit that is taxed is part of the first assessment.
+        let mut deposit = untaxed(self.total.deposit - money(self.deposit_tax_minor()));
+        let first = &mut prices[0];
+        if self.total.tax_detail.deposit_taxed && !first.net.is_zero() {
+            deposit.category = first.category;
+            deposit.tax =
+                money(self.share(first.tax.minor(), deposit.net.minor(), first.net.minor()));
+            if self.line.tax.included {
+                deposit.tax = money(self.deposit_tax_minor());
+            }
+            first.net -= deposit.net;
+            first.tax -= deposit.tax;
+        }
+
+        // EBT or a threshold leaves a part untaxed. It is negative if a manufacturer has paid a part that was taxed.
+        let rest = prices
+            .iter()
+            .fold(money(self.net_minor()), |rest, amount| rest - amount.net);
+        untaxed(rest).add_to(&mut prices);
+
+        let has_deposit = !self.total.deposit.is_zero();
+        let free = prices[0];
+        prices.retain(|amount| !amount.net.is_zero() || !amount.tax.is_zero());
+        if prices.is_empty() && !has_deposit {
+            prices.push(free);
+        }
+        (prices, has_deposit.then_some(deposit))
+    }
+
     /// Returns the postings of the line's discounts and net sales.
     pub fn postings(&self) -> Vec<Posting> {
         let department = self.line.department.0.clone();
@@ -200,29 +278,40 @@ impl<'a> ItemLine<'a> {
 
     fn add_tax_rows(&self, rows: &mut TaxRows) {
         let currency = self.total.tax.currency();
-        let divide =
-            |minor, weights: &[i64]| apportion(Money::from_minor(minor, currency), weights);
+        let in_proportion = |minor, amounts: Vec<i64>| {
+            let weights = Vec::from_iter(amounts.into_iter().map(i64::abs));
+            let parts = apportion(Money::from_minor(minor, currency), &weights);
+            Vec::from_iter(parts.into_iter().map(Money::minor))
+        };
         let assessments = self.assessments();
 
+        // A partial return rounds each category by itself, so their sum can miss the price by a few cents. Those
+        // always go to the same category, where they cancel out once everything has been returned.
+        let is_price_assessed = self.total.tax_base() == self.total.net();
+        let divide = |minor, amounts: Vec<i64>| {
+            if is_price_assessed {
+                absorb_rounding(minor, amounts)
+            } else {
+                in_proportion(minor, amounts)
+            }
+        };
+
         let ebt = self.total.tax_detail.ebt_paid.map_or(0, Money::minor);
-        let weights = assessments.iter().map(|one| one.assessed.abs());
-        let ebt_parts = divide(ebt, &Vec::from_iter(weights));
+        let assessed = assessments.iter().map(|one| one.assessed);
+        let ebt_parts = in_proportion(ebt, assessed.collect());
         let untaxed = assessments.iter().zip(ebt_parts);
-        let untaxed = untaxed.map(|(one, ebt)| (one.assessed - one.taxed() + ebt.minor()).abs());
-        let taxed = assessments.iter().map(|one| one.base(one.taxed()).abs());
+        let untaxed = untaxed.map(|(one, ebt)| one.untaxed() + ebt);
+        let taxed = assessments.iter().map(|one| one.base(one.taxed()));
 
         let taxable = self.taxable_minor();
         let omitted = failpoints::instead("ebt-sales-in-no-row", ebt, 0);
-        let exempt = divide(
-            self.net_minor() - taxable - omitted,
-            &Vec::from_iter(untaxed),
-        );
-        let taxable = divide(taxable, &Vec::from_iter(taxed));
+        let exempt = divide(self.net_minor() - taxable - omitted, untaxed.collect());
+        let taxable = divide(taxable, taxed.collect());
 
         for (index, one) in assessments.iter().enumerate() {
             let row = TaxRow::find(&mut rows.rates, one.name, one.rate);
-            row.taxable += taxable[index].minor();
-            row.exempt += exempt[index].minor();
+            row.taxable += taxable[index];
+            row.exempt += exempt[index];
             row.tax += one.collected();
 
             if one.is_exempt || one.rate == Rate::ZERO {
