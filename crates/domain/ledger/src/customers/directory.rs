@@ -6,6 +6,7 @@
 //!
 //! - For each field, the last write wins.
 //! - An erasure removes all fields and wins over every write, even a later one. The number is never reused.
+//! - The buyers on a customer's invoices never change, and outlive an erasure, because tax law requires keeping them.
 //! - Stores may merge the same customers in different directions. They all settle on the same [`survivor`].
 //!
 //! A lane serves its directory as [`Table::Customer`] of the tentative state. The committed state has no such
@@ -14,7 +15,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerField, CustomerId, Record, RecordId, Reference};
-use model::{CustomerEvent, PurchaseHistory};
+use model::{CustomerEvent, InvoiceParty, KeptBuyer, PurchaseHistory};
 use serde::{Deserialize, Serialize};
 
 use crate::state::store::{decode, encode};
@@ -33,7 +34,10 @@ const VISITED_MAX: usize = 64;
 const CLOCK_ERROR_MS_MAX: u64 = 1000 * 365 * 24 * 3_600_000;
 /// The fields that a merge copies if the surviving customer has no value for them. Fields that affect prices
 /// are never copied.
-const MERGED_FIELDS: [CustomerField; 3] = [
+const MERGED_FIELDS: [CustomerField; 6] = [
+    CustomerField::BillingAddress,
+    CustomerField::BillingCountry,
+    CustomerField::TaxNumber,
     CustomerField::Phone,
     CustomerField::Email,
     CustomerField::Birthday,
@@ -76,12 +80,20 @@ pub struct CustomerRecord {
     is_erased: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     chain: Option<ChainView>,
+    /// The details with which this customer was invoiced, by [`model::Invoice::buyer_key`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    buyers: BTreeMap<String, KeptBuyer>,
 }
 
 /// Returns the first eight bytes of the BLAKE3 hash of `bytes`.
 pub fn short_digest(bytes: &[u8]) -> u64 {
     let hash = blake3::hash(bytes);
     u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
+}
+
+/// Returns the key under which a record keeps a buyer.
+pub fn buyer_key(buyer: &KeptBuyer) -> String {
+    blake3::hash(&encode(buyer)).to_hex()[..32].to_owned()
 }
 
 /// Follows the directory's merges from `id`, and returns the number that survives them.
@@ -131,6 +143,7 @@ impl CustomerRecord {
             outlived: BTreeSet::new(),
             is_erased: false,
             chain: None,
+            buyers: BTreeMap::new(),
         }
     }
 
@@ -155,6 +168,10 @@ impl CustomerRecord {
         });
 
         are_fields_valid
+            && self
+                .buyers
+                .iter()
+                .all(|(key, buyer)| *key == buyer_key(buyer))
             && (!self.is_erased || self.fields.is_empty())
             && self.merged_into.len().max(self.outlived.len()) <= MERGES_MAX
             && self.merged_into.is_disjoint(&self.outlived)
@@ -174,6 +191,23 @@ impl CustomerRecord {
             let _ = customer.set_field(*field, text);
         }
         (!self.is_erased).then_some(customer)
+    }
+
+    pub fn buyer(&self, key: &str) -> Option<&InvoiceParty> {
+        self.buyers.get(key).map(|kept| &kept.party)
+    }
+
+    /// Returns the key under which this record has exactly these details.
+    pub fn key_of_buyer(&self, buyer: &InvoiceParty) -> Option<&String> {
+        self.buyers
+            .iter()
+            .find(|(_, known)| known.party == *buyer)
+            .map(|(key, _)| key)
+    }
+
+    /// Whether more details could make the record too large, once those that other lanes add are merged into it.
+    pub fn is_full(&self) -> bool {
+        self.to_bytes().len() > CUSTOMER_RECORD_BYTES_MAX / 2
     }
 
     pub fn is_erased(&self) -> bool {
@@ -255,6 +289,8 @@ impl CustomerRecord {
             }
         }
 
+        self.buyers.extend(other.buyers);
+
         self.add_merges(other.merged_into, other.outlived);
 
         // Head office decides the origin.
@@ -272,7 +308,12 @@ impl CustomerRecord {
     /// Returns a digest of the parts that are the same in all stores.
     fn content_digest(&self) -> u64 {
         let merges = (&self.merged_into, &self.outlived);
-        short_digest(&encode(&(&self.fields, merges, self.is_erased)))
+        short_digest(&encode(&(
+            &self.fields,
+            merges,
+            self.is_erased,
+            &self.buyers,
+        )))
     }
 
     /// Returns the generation of head office that has all of this record, or 0 if it has yet to be sent.
@@ -434,6 +475,15 @@ impl StoreView<'_> {
             CustomerEvent::CustomerErased { customer, .. } => {
                 let mut record = self.record_or_new(customer, own)?;
                 record.erase();
+                vec![record]
+            }
+            CustomerEvent::InvoiceIssued { invoice, buyer } => {
+                let mut record = self.record_or_new(&invoice.customer, own)?;
+                record.buyers.extend(
+                    buyer
+                        .take()
+                        .map(|buyer| (invoice.buyer_key.clone(), *buyer)),
+                );
                 vec![record]
             }
             CustomerEvent::CustomerFlagged { .. } => Vec::new(),

@@ -9,6 +9,7 @@
 //!   change, or changed an erased customer.
 
 pub(crate) mod directory;
+mod invoices;
 pub(crate) mod purchases;
 
 use std::cmp::Ordering;
@@ -305,6 +306,9 @@ impl Rules<'_> {
             }
             CustomerEvent::CustomerErased { customer, .. } => {
                 return self.erase_customer(customer, entry, Some(entry.lane));
+            }
+            CustomerEvent::InvoiceIssued { invoice, .. } => {
+                return self.record_invoice(entry, invoice);
             }
             CustomerEvent::CustomerFlagged { customer, concern } => {
                 self.flag_customer(customer, concern, at)?

@@ -352,3 +352,119 @@ fn receipts_are_listed_with_their_customer() {
     let erased = store_after(&[&sold[..], &["b 50: forget 700"]].concat());
     assert_eq!(all(&erased, "700"), [0; 0]);
 }
+
+#[test]
+fn only_documents_that_repeat_each_other_are_reported() {
+    // Each step is a lane, which issues an invoice or cancels the document of an earlier step.
+    for (steps, reported) in [
+        ("a", 0),
+        ("a b", 1),
+        ("a b1 b", 0),
+        ("a b b2", 1),
+        ("a a1 b1", 1),
+        ("a a1 b a", 1),
+        ("b2 a b", 0),
+    ] {
+        let mut store = TestStore::with_lanes("ab");
+        let mut journals = ['a', 'b'].map(Journal::for_lane);
+
+        for (sequence, step) in (1..).zip(steps.split(' ')) {
+            let document = |sequence| testkit::invoices::invoice(sequence, "1-000001", usd(500));
+            let cancels = step[1..]
+                .parse()
+                .ok()
+                .map(|earlier| document(earlier).number);
+            let invoice = Box::new(model::Invoice {
+                cancels,
+                ..document(sequence)
+            });
+
+            let event = Event::Customer(CustomerEvent::InvoiceIssued {
+                invoice,
+                buyer: None,
+            });
+            store.ingest_event(&mut journals[usize::from(step.starts_with('b'))], event);
+        }
+
+        assert_eq!(
+            raised_count(&store, ExceptionKind::InvoicedTwice),
+            reported,
+            "{steps}"
+        );
+        assert_eq!(
+            store.view().receipt_invoices("1-000001").unwrap().len(),
+            steps.split(' ').count()
+        );
+    }
+}
+
+#[test]
+fn an_exception_is_open_until_returned_goods_are_credited_exactly_once() {
+    // `S` and `R` issue a document for the sale and for its return. A digit cancels the document of that step.
+    for (steps, is_due) in [
+        ("return", false),
+        ("S return", true),
+        ("return S", true),
+        ("return R S", false),
+        ("S return R", false),
+        ("S return R R3", true),
+        ("S return R S1", true),
+        ("S return S1 R", true),
+        ("S return S1 R S", false),
+        ("S return S1 R R4", false),
+        ("S return R R3 S1", false),
+        ("S return R R3 S1 S", true),
+        ("S return R R3 S1 S R", false),
+    ] {
+        let mut store = TestStore::with_lanes("a");
+        let mut journal = Journal::for_lane('a');
+        let sale = receipt(cart_id('a', 1), DAY, &[("milk", 1000, 500)]);
+        let mut back = receipt(cart_id('a', 2), DAY, &[("milk", 1000, 500)]);
+        back.lines[0].detail.returned = Some(Box::new(model::ReturnOrigin {
+            basis: model::ReturnBasis::Receipted {
+                receipt: sale.id.clone(),
+                line: 1,
+            },
+            cost: testkit::journals::line_total(1, usd(500)),
+            funding: model::ReturnFunding::default(),
+            reason: String::new(),
+            restock: true,
+            gift: false,
+        }));
+        store.ingest_event(&mut journal, crate::samples::completed(sale.clone()));
+
+        for (sequence, step) in (1..).zip(steps.split(' ')) {
+            let id = if step.starts_with('S') {
+                &sale.id
+            } else {
+                &back.id
+            };
+            let document = |sequence| testkit::invoices::invoice(sequence, id, usd(500));
+            let cancels = step[1..]
+                .parse()
+                .ok()
+                .map(|earlier| document(earlier).number);
+            let invoice = Box::new(model::Invoice {
+                cancels,
+                ..document(sequence)
+            });
+
+            let event = match step {
+                "return" => crate::samples::completed(back.clone()),
+                _ => Event::Customer(CustomerEvent::InvoiceIssued {
+                    invoice,
+                    buyer: None,
+                }),
+            };
+            store.ingest_event(&mut journal, event);
+        }
+
+        let open = crate::common::open_kinds(&store).into_iter();
+        assert_eq!(
+            open.filter(|kind| *kind == ExceptionKind::CreditNoteDue)
+                .count(),
+            usize::from(is_due),
+            "{steps}"
+        );
+    }
+}
