@@ -303,6 +303,7 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
             | DrawerEvent::TenderDropped { at, .. }
             | DrawerEvent::SafeCounted { at, .. }
             | DrawerEvent::SafeAdjusted { at, .. }
+            | DrawerEvent::BalancesWrittenOff { at, .. }
             | DrawerEvent::TenderCorrected { at, .. }
             | DrawerEvent::PrepaymentRefunded { at, .. }
             | DrawerEvent::DrawerCounted { at, .. }
@@ -318,7 +319,8 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
             TrainingEvent::TrainingStarted { at, .. } | TrainingEvent::TrainingEnded { at, .. },
         )
         | Event::Card(
-            CardEvent::CardCanceled { at, .. }
+            CardEvent::CardIntentCreated { at, .. }
+            | CardEvent::CardCanceled { at, .. }
             | CardEvent::CardResponded { at, .. }
             | CardEvent::CardSettled { at, .. }
             | CardEvent::CardWrittenOff { at, .. }
@@ -326,6 +328,7 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
             | CardEvent::CardDeferred { at, .. },
         ) => Some(*at),
         Event::Card(CardEvent::CardRequested { request }) => Some(request.at),
+        Event::Customer(CustomerEvent::InvoiceIssued { invoice, .. }) => Some(invoice.at),
         Event::Stock(event) => Some(event.at()),
         _ => None,
     }

@@ -9,7 +9,9 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerId, Reference};
 use i18n::{Note, exception};
-use model::{Account, AccountClass, DatedPostings, Event, LimitedResource, Posting, Receipt};
+use model::{
+    Account, AccountClass, DatedPostings, DrawerEvent, Event, LimitedResource, Posting, Receipt,
+};
 use money::Money;
 
 use crate::log::apply::Rules;
@@ -105,6 +107,9 @@ impl Rules<'_> {
             let debit = old.class().balance_of(balance);
             let closed = balance_row(&old);
             if debit != 0 {
+                if into.is_none() {
+                    self.add_erased_debit(&old, debit)?;
+                }
                 self.write_postings(&[Posting::new(old, new, debit)])?;
             }
             if let Some((table, key)) = closed {
@@ -124,10 +129,15 @@ impl Rules<'_> {
         }
 
         let mut resolved = Vec::with_capacity(postings.len());
-        for Posting { from, to, amount } in postings {
-            let from = self.resolve_account(from)?;
-            let to = self.resolve_account(to)?;
-            resolved.push(Posting::new(from, to, *amount));
+        for posting in postings {
+            let from = self.resolve_account(&posting.from)?;
+            let to = self.resolve_account(&posting.to)?;
+            for ((named, debit), actual) in posting.debits().into_iter().zip([&from, &to]) {
+                if named.class() != actual.class() {
+                    self.add_erased_debit(named, debit)?;
+                }
+            }
+            resolved.push(Posting::new(from, to, posting.amount));
         }
         self.write_postings(&resolved)
     }
@@ -139,6 +149,13 @@ impl Rules<'_> {
         };
 
         self.add_to_day_total(entry, event, &dated)?;
+
+        // The erasure itself has closed these accounts. Only the books of the business days still held them.
+        if let Event::Drawer(DrawerEvent::BalancesWrittenOff { .. }) = event {
+            let mut debits = dated.postings.iter().flat_map(Posting::debits);
+            return debits.try_for_each(|(account, debit)| self.add_erased_debit(account, debit));
+        }
+
         self.exempt_new_balances(entry.lane, &dated.postings)?;
         self.post(&dated.postings)?;
 
@@ -251,6 +268,11 @@ impl Rules<'_> {
         let currency = receipt.change.currency();
         let store = self.view();
 
+        // The record of the open sale says nothing about a sale on another branch of the journal.
+        let is_awaited = matches!(resource, LimitedResource::GiftCard(_))
+            && !store.is_salvaged(entry.hash())?
+            && (store.open_sale_record(entry.lane)?).is_some_and(|open| open.awaits_other_store);
+
         let (kind, message) = if let LimitedResource::Account(customer) = &resource {
             let owed = store.balance(&Account::Receivable(customer.clone()))?;
             let limit = store.settings().account_limit_minor.unwrap_or(i64::MAX);
@@ -265,6 +287,12 @@ impl Rules<'_> {
             let receipt = &receipt.id;
             let count = resource.shown_count(units);
             let over = match resource.money_value(units, currency) {
+                Some(amount) if is_awaited => exception::AwaitsOtherStore {
+                    receipt,
+                    lane,
+                    amount,
+                }
+                .note(),
                 Some(amount) => exception::Overspent {
                     receipt,
                     lane,

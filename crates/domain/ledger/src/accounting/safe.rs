@@ -24,7 +24,7 @@ enum SafeStep {
 }
 
 /// The opening balance and the amount over, in minor units, by business day.
-type Differences = BTreeMap<BusinessDay, [i64; 2]>;
+pub(super) type Differences = BTreeMap<BusinessDay, [i64; 2]>;
 
 /// The safe between two steps.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
@@ -59,16 +59,14 @@ struct SafeRecord {
     steps: Vec<(Hlc, SafeStep)>,
     /// The time of each lane's latest drawer count that was no recount.
     drawer_counts: BTreeMap<LaneId, Hlc>,
-    /// The differences that counts have found, less those that were posted.
-    due: Differences,
 }
 
 impl SafeRecord {
     /// Adds `sign` times the differences of all counts to those that are due, and returns the final balance.
-    fn replay(&mut self, sign: i64) -> SafeBalance {
+    fn replay(&self, sign: i64, due: &mut Differences) -> SafeBalance {
         let mut balance = self.earlier;
         for (_, step) in &self.steps {
-            balance.take(*step, sign, &mut self.due);
+            balance.take(*step, sign, due);
         }
         balance
     }
@@ -93,21 +91,21 @@ impl SafeRecord {
         }
     }
 
-    fn insert(&mut self, hlc: Hlc, step: SafeStep) {
+    fn insert(&mut self, hlc: Hlc, step: SafeStep, due: &mut Differences) {
         let hlc = if failpoints::is("safe-follows-log-order") {
             self.steps.last().map_or(hlc, |last| last.0.max(hlc))
         } else {
             hlc
         };
 
-        self.replay(-1);
+        self.replay(-1, due);
         let at = self.steps.partition_point(|known| *known <= (hlc, step));
         self.steps.insert(at, (hlc, step));
-        self.replay(1);
+        self.replay(1, due);
 
         if self.steps.len() > STEPS_MAX {
             let (_, oldest) = self.steps.remove(0);
-            self.earlier.take(oldest, 0, &mut self.due);
+            self.earlier.take(oldest, 0, due);
         }
     }
 }
@@ -119,19 +117,13 @@ impl StoreView<'_> {
 
     /// Returns the cash in the safe in minor units, or `None` if it has never been counted.
     pub fn safe_balance_minor(&self) -> Result<Option<i64>> {
-        let balance = self.safe_record()?.replay(0);
+        let balance = self.safe_record()?.replay(0, &mut Differences::new());
         Ok(balance.opened.map(|_| balance.minor))
     }
 
     /// Returns the postings that the safe's counts still need.
     pub fn due_safe_adjustments(&self) -> Result<Vec<SafeAdjustment>> {
-        let due = self.safe_record()?.due.into_iter();
-        let adjustment = |(day, [opening_minor, over_minor]): (_, [i64; 2])| SafeAdjustment {
-            day,
-            opening_minor,
-            over_minor,
-        };
-        Ok(due.map(adjustment).collect())
+        Ok(self.due_adjustments()?.safe_adjustments())
     }
 }
 
@@ -155,18 +147,20 @@ impl Rules<'_> {
         };
 
         let mut record = self.view().safe_record()?;
+        let mut due = self.view().due_adjustments()?;
         let hlc = record.moved_at(lane, hlc, drawer_event);
         if let DrawerEvent::SafeAdjusted { adjustment, .. } = drawer_event {
-            let [opening, over] = record.due.entry(adjustment.day).or_default();
+            let [opening, over] = due.safe.entry(adjustment.day).or_default();
             *opening = opening.saturating_sub(adjustment.opening_minor);
             *over = over.saturating_sub(adjustment.over_minor);
         } else if let Some(step) = step_of(event) {
-            record.insert(hlc, step);
+            record.insert(hlc, step, &mut due.safe);
         } else if !matches!(drawer_event, DrawerEvent::DrawerCounted { .. }) {
             return Ok(());
         }
 
-        record.due.retain(|_, minors| *minors != [0, 0]);
+        due.safe.retain(|_, minors| *minors != [0, 0]);
+        self.put_due_adjustments(&due)?;
         self.put_row(Table::Meta, SAFE_KEY, &record)
     }
 }

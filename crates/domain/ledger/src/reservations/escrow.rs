@@ -145,7 +145,10 @@ impl StoreView<'_> {
             }
             LimitedResource::Coupon(code) => unused(code),
             LimitedResource::Voucher(number) => unused(&voucher_key(number)),
-            LimitedResource::GiftCard(number) => credit(&gift_card_key(number)),
+            LimitedResource::GiftCard(number) => {
+                let balance: i64 = credit(&gift_card_key(number))?;
+                Ok(balance.saturating_sub(self.frozen_minor(number)?))
+            }
             LimitedResource::StoreCredit(number) => credit(number.expose()),
             LimitedResource::Points(customer) => credit(&points_key(&merged(customer)?)),
             LimitedResource::Account(customer) => {

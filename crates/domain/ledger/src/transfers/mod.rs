@@ -6,6 +6,7 @@
 //! stores track the cumulative amount transferred, as in the bounded counters of Balegas et al. A late, lost or
 //! repeated message can therefore neither create nor destroy value.
 
+mod freezes;
 mod names;
 mod receipts;
 
@@ -18,6 +19,7 @@ use model::{
 };
 use serde::{Deserialize, Serialize};
 
+pub use self::freezes::{Freeze, HEAD_OFFICE};
 pub use self::names::{ChainBalance, balance_changes};
 pub use self::receipts::is_later_portion;
 use crate::log::apply::Rules;
@@ -27,7 +29,7 @@ use crate::{Decision, Outcome, Result, Settlement, StoreView, Table};
 /// The cumulative amount transferred to or from another store for one balance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transfer {
-    /// The name of a [`ChainBalance`].
+    /// The name of a [`ChainBalance`] or a [`Freeze`].
     pub balance: String,
     pub store: StoreId,
     /// The amount in minor units or points. For anything else, the number of times that it was handed over.
@@ -55,6 +57,7 @@ enum Key<'a> {
     Received(&'a str, StoreId),
     Custody(&'a LimitedResource),
     Gained(&'a LimitedResource),
+    Frozen(&'a LimitedResource),
 }
 
 /// The movements of a coupon, voucher or receipt into and out of this store.
@@ -264,6 +267,13 @@ impl Rules<'_> {
         let before: i64 = self.row_or_default(Table::Transfer, &counter)?;
         if one.total <= before {
             return Ok(());
+        }
+
+        if direction == Direction::In
+            && one.store == HEAD_OFFICE
+            && let Some(freeze) = Freeze::parse(&one.balance)
+        {
+            return self.receive_freeze(freeze, one, before);
         }
 
         let Some(balance) = ChainBalance::parse(&one.balance) else {

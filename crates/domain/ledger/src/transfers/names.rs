@@ -73,7 +73,7 @@ impl<'a> ChainBalance<'a> {
             }
             ChainBalance::Account { customer, .. } => {
                 let own = Account::Receivable(customer.into());
-                Posting::new(own, Account::OtherStore(other), units.saturating_neg())
+                Posting::new(own, Account::OtherStoreDebts(other), units.saturating_neg())
             }
             ChainBalance::Points { customer, .. } => points(customer, units),
             ChainBalance::PointsOwed { customer, .. } => points(customer, units.saturating_neg()),
@@ -96,6 +96,8 @@ pub fn balance_changes(dated: &DatedPostings) -> Vec<(String, i64)> {
                 currency,
                 number: number.expose(),
             },
+            // The write-off of erased customers belongs to none of them.
+            Account::Points(id) | Account::Receivable(id) if id.0.is_empty() => return None,
             Account::Points(id) if debit < 0 => ChainBalance::Points {
                 currency,
                 customer: &id.0,

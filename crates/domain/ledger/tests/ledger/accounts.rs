@@ -2,11 +2,14 @@
 
 use itertools::Itertools;
 use ledger::{ExceptionKind, Fact};
-use model::{Tender, account_balance_key};
+use model::{AccountClass, DrawerEvent, ErasedBalances, Event, Tender, account_balance_key};
 
 use crate::common::{credit, paid_with, settings};
 use crate::customers::parse_fact;
-use crate::fixtures::{DAY, TestStore, cart_id, completed_fact, one_lane, receipt, two_lanes, usd};
+use crate::fixtures::{
+    DAY, TestStore, cart_id, completed_fact, fixed_time, one_lane, receipt, register_fact,
+    two_lanes, usd,
+};
 
 /// Returns a sale on account if `minor` is positive, or a payment to the account if it is negative.
 pub fn account_change(letter: char, customer: &str, minor: i64) -> Fact {
@@ -90,5 +93,60 @@ fn a_debt_that_meets_an_erasure_is_reported_in_every_order() {
             .filter(|it| it.kind == ExceptionKind::AccountErased);
         let amounts = Vec::from_iter(reports.map(|it| it.message.argument("amount")));
         assert_eq!(amounts, [Some("5.00")], "{order:?}");
+    }
+}
+
+#[test]
+fn the_books_write_off_an_erased_customers_balances_once() {
+    let day = DAY.parse().unwrap();
+    let write_off = |balances| {
+        register_fact(Event::Drawer(DrawerEvent::BalancesWrittenOff {
+            balances,
+            currency: money::Currency::USD,
+            day,
+            at: fixed_time(),
+        }))
+    };
+
+    for (minor, erased_after) in [500, -300].into_iter().cartesian_product(0..=2) {
+        let (mut store, mut a, mut b) = two_lanes();
+        let mut facts = vec![
+            parse_fact("sell 700", 'a', 2),
+            account_change('a', "700", minor),
+        ];
+        facts.insert(erased_after, parse_fact("forget 700", 'a', 0));
+        for fact in facts {
+            store.ingest_fact(&mut a, fact);
+        }
+
+        // Two leaders post the same balances, and the next one reverses the surplus.
+        let due = store.view().due_adjustments().unwrap().erased;
+        assert_eq!((due.owed_minor, due.points), (minor, 5));
+        store.ingest_fact(&mut a, write_off(due));
+        store.ingest_fact(&mut b, write_off(due));
+        let surplus = store.view().due_adjustments().unwrap().erased;
+        store.ingest_fact(&mut a, write_off(surplus));
+
+        let view = store.view();
+        assert_eq!(
+            view.due_adjustments().unwrap().erased,
+            ErasedBalances::default()
+        );
+        assert_eq!(
+            view.trial_balance().unwrap()[&AccountClass::WriteOffs],
+            minor
+        );
+
+        let changes = view.day_books(&day).unwrap().changes;
+        let debits = [
+            AccountClass::Receivable,
+            AccountClass::Points,
+            AccountClass::WriteOffs,
+        ]
+        .map(|class| {
+            let own = changes.iter().filter(|one| one.account == class);
+            own.map(|one| one.debit).sum::<i64>()
+        });
+        assert_eq!(debits, [0, 0, minor]);
     }
 }

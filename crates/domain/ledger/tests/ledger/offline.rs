@@ -1,11 +1,12 @@
 //! Tests for card payments accepted while the acquirer was unreachable.
 
+use ledger::ExceptionKind;
 use model::{
     AccountClass, CardApproval, CardEvent, CardOutcome, CardPayment, CardWriteOff, Event,
     OfflineCardPayment, Receipt, Tender,
 };
 
-use crate::common::{open_exceptions, paid_with};
+use crate::common::{open_exceptions, open_kinds, paid_with, raised_count, settings};
 use crate::fixtures::{
     DAY, business_day, card_approval, card_payment, cart_id, completed_fact, fixed_time, receipt,
     register_fact, two_lanes, usd,
@@ -197,5 +198,83 @@ fn an_offline_payments_result_counts_once_in_any_order() {
         assert_eq!((is_exposed, is_lost), (exposed, lost), "{case}");
         assert_eq!(message.is_empty(), words.is_empty(), "{case}");
         assert!(message.contains(words), "{case}");
+    }
+}
+
+/// Returns one of several receipts like [`offline_receipt`].
+fn numbered_offline_receipt(number: u64) -> Receipt {
+    let mut receipt = offline_receipt();
+    receipt.id = format!("1-{number:06}").into();
+    receipt.cart.number = number;
+    receipt.tenders[0].card_mut().unwrap().reference = format!("S1-R{number}");
+    receipt
+}
+
+#[test]
+fn exceeding_the_offline_limit_is_reported_once_until_it_is_kept_again() {
+    const EXCEEDED: ExceptionKind = ExceptionKind::OfflineLimitExceeded;
+    let limit = |minor| vec![settings(|it| it.offline_cards.sum_max_minor = Some(minor))];
+    let (mut store, mut a, mut b) = two_lanes();
+    store.change_records(limit(396));
+
+    store.ingest_receipt(&mut a, numbered_offline_receipt(1));
+    store.ingest_receipt(&mut a, numbered_offline_receipt(2));
+    assert_eq!(open_exceptions(&store), []);
+
+    store.ingest_receipt(&mut a, numbered_offline_receipt(3));
+    store.ingest_receipt(&mut a, numbered_offline_receipt(4));
+    assert_eq!(open_kinds(&store), [EXCEEDED]);
+    let message = open_exceptions(&store)[0].message.to_string();
+    assert!(message.contains("5.94 are pending"), "{message}");
+
+    store.change_records(limit(990));
+    store.ingest_receipt(&mut a, numbered_offline_receipt(5));
+    assert_eq!(open_exceptions(&store), []);
+
+    let last = numbered_offline_receipt(6);
+    let payment = last.offline_card_payments().next().unwrap();
+    store.ingest_receipt(&mut a, last);
+    assert_eq!(open_kinds(&store), [EXCEEDED]);
+
+    store.ingest_fact(&mut b, register_fact(settled(&payment, approved(198))));
+    assert_eq!(open_exceptions(&store), []);
+    assert_eq!(raised_count(&store, EXCEEDED), 2);
+}
+
+#[test]
+fn a_decline_names_the_account_and_the_exchanged_gift_card_that_it_paid_for() {
+    let funded_line = |mut receipt: Receipt| {
+        let mut funds = offline_receipt().payments();
+        funds[0].line = Some(receipt.lines[0].number);
+        receipt.detail.funding = Some(funds);
+        receipt
+    };
+    let mut on_account = funded_line(offline_receipt());
+    on_account.lines[0].detail.account = Some("700".into());
+    let mut exchange = funded_line(sold("1-000002"));
+    exchange.cart.number = 2;
+    exchange.lines[0].detail.gift_card = Some("60001234".into());
+
+    let payment = offline_receipt().offline_card_payments().next().unwrap();
+    for (receipts, words) in [
+        (vec![on_account], "1.98 toward the account of customer 700"),
+        (
+            vec![offline_receipt(), exchange],
+            "1.98 of it onto the gift card ending in 1234",
+        ),
+    ] {
+        for position in 0..=receipts.len() {
+            let mut facts = Vec::from_iter(receipts.iter().cloned().map(completed_fact));
+            facts.insert(position, register_fact(settled(&payment, declined())));
+
+            let (mut store, mut a, _) = two_lanes();
+            for fact in facts {
+                store.ingest_fact(&mut a, fact);
+            }
+
+            assert_eq!(open_kinds(&store), [ExceptionKind::CardUnpaid]);
+            let message = open_exceptions(&store)[0].message.to_string();
+            assert!(message.contains(words), "{position}: {message}");
+        }
     }
 }

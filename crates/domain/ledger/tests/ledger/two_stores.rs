@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, Record, Role};
 use ledger::{
-    CLUSTER_VERSION, ExceptionKind, Fact, Outcome, Proposal, StoreId, StoreView, Transfer, Wallet,
+    CLUSTER_VERSION, ExceptionKind, Fact, HEAD_OFFICE, Outcome, Proposal, StoreId, StoreView,
+    Transfer, Wallet,
 };
 use model::*;
 use money::Rate;
@@ -21,7 +22,6 @@ use crate::fixtures::{
 
 const A: usize = 0;
 const B: usize = 1;
-const HEAD_OFFICE: StoreId = StoreId([0; 16]);
 const MEMBER: &str = "700";
 
 struct Shop {
@@ -523,6 +523,10 @@ fn a_closed_stores_gift_card_is_a_risk_that_stays_reported_unless_the_balance_ar
         reports.retain(|it| it.kind == ExceptionKind::CreditOverspent);
         let is_open = Vec::from_iter(reports.iter().map(|it| it.settled.is_none()));
         assert_eq!(is_open, [left_minor < 0]);
+
+        let told = chain.shops[B].ledger.exception_list().into_iter();
+        let told = Vec::from_iter(told.map(|it| it.message.to_string())).concat();
+        assert!(told.contains("that an unreachable store holds"), "{told}");
     }
 }
 
@@ -662,4 +666,44 @@ fn a_number_that_a_clone_also_issued_needs_the_barcode_or_a_manager() {
     );
     chain.sell(A, &format!("return {barcode} 1 x 1 / cash"));
     chain.sell(A, &format!("risk return {number} 1 x 1 / cash"));
+}
+
+#[test]
+fn a_debt_in_transit_does_not_count_as_a_gift_card() {
+    let mut chain = Chain::open();
+    let debt = Transfer::new(format!("USD/account:{MEMBER}"), chain.shops[A].id, 700);
+    chain.shops[B].transfer(vec![debt], Vec::new());
+    let key = account_balance_key(&MEMBER.into());
+    assert_eq!(chain.shops[B].balance(&key), 700);
+
+    let mut summed = ledger::Liabilities::default();
+    summed.add_changes(&chain.view(B).day_books(&business_day()).unwrap().changes);
+    assert_eq!(summed, ledger::Liabilities::default());
+    assert_eq!(chain.view(B).liabilities().unwrap(), summed);
+}
+
+#[test]
+fn the_repudiated_part_of_a_gift_card_does_not_pay_in_its_own_store() {
+    let mut chain = Chain::open();
+    chain.sell(A, "sell card no G-1 / cash");
+    let frozen = Transfer::new("frozen/USD/gift:G-1", HEAD_OFFICE, 8_000);
+    for _ in 0..2 {
+        chain.shops[A].transfer(vec![frozen.clone()], Vec::new());
+    }
+
+    chain.run(A, "scan lamp");
+    assert_refused!(
+        chain.submit(A, "with gift-card G-1 21"),
+        InsufficientGiftCardBalance
+    );
+    chain.sell(A, "with gift-card G-1 20 / cash");
+
+    let key = gift_card_key(&"G-1".into());
+    chain.pull(B, "USD/gift:G-1");
+    assert_eq!([A, B].map(|at| chain.shops[at].balance(&key)), [8_000, 0]);
+
+    let thawed = Transfer::new("thawed/USD/gift:G-1", HEAD_OFFICE, 8_000);
+    chain.shops[A].transfer(vec![thawed], Vec::new());
+    chain.sell(A, "scan lamp / with gift-card G-1");
+    chain.check(&[]);
 }
