@@ -24,6 +24,7 @@ pub use access::{BrowserSession, Credential, CredentialHolder, CredentialIssuer}
 pub use accounting::books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities};
 pub use accounting::day::event_time;
 pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
+pub use accounting::due::DueAdjustments;
 pub use cluster::admission::draw_lane_number;
 pub use cluster::certificate::{Admission, Certificate, LaneKeys, SuccessionCause};
 pub use cluster::enrollment::StoreEnrollment;
@@ -34,7 +35,7 @@ pub use cluster::order::{AppliedOrder, ReplayOrder};
 pub use cluster::restoration::Restoration;
 pub use cluster::witness::{Promises, WitnessRecord, WitnessRequest};
 pub use customers::directory::{
-    CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, short_digest, survivor,
+    CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, buyer_key, short_digest, survivor,
 };
 pub use customers::purchases::ReceiptPosition;
 pub use exceptions::{Settlement, Subject};
@@ -94,7 +95,9 @@ pub use stock::{
     WorksheetState,
 };
 pub use stock::{RECOUNT_WINDOW_MS, StockImport, StockLevel, StockNews, StockVariance, row_digest};
-pub use transfers::{ChainBalance, Transfer, balance_changes, is_later_portion};
+pub use transfers::{
+    ChainBalance, Freeze, HEAD_OFFICE, Transfer, balance_changes, is_later_portion,
+};
 pub use updates::UpdateProblem;
 
 type Result<T, E = TableError> = std::result::Result<T, E>;

@@ -402,6 +402,8 @@ impl Rules<'_> {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.apply_receipt(entry, global, receipt)?;
                 self.check_offers(entry, receipt)?;
+
+                self.link_returns(entry, receipt)?;
                 self.track_serials(entry, receipt)?;
                 self.record_unknown_codes(receipt)?;
                 self.record_wait_costs(receipt)?;

@@ -546,6 +546,9 @@ impl Rules<'_> {
                 self.index_copy(&item.id)?;
             }
 
+            if matches!(new, Record::Settings(_)) {
+                self.settle_excess_exposure(LocalTime::utc(set.ms))?;
+            }
             if let Record::Settings(new) = new
                 && new.conflicts != settings.conflicts
             {

@@ -5,9 +5,10 @@
 //! count each copy. The store instead keeps the difference between what was lost and what was written off, and the
 //! leader posts that difference. If two leaders both post it, the next one reverses the surplus.
 
+use catalog::Reference;
 use i18n::{Note, exception};
 use model::{
-    BearerCode, CardOutcome, CardPayment, CardTransaction, CardWriteOff, LocalTime,
+    BearerCode, CardOutcome, CardPayment, CardTenderRef, CardTransaction, CardWriteOff, LocalTime,
     OfflineCardPayment, OfflineExposure, Receipt, Tender,
 };
 use money::Money;
@@ -18,6 +19,8 @@ use crate::{
 };
 
 const EXPOSURE_KEY: &[u8] = b"total";
+/// The row with the number of the exception about the exposure. It exists until the exposure is within the limit again.
+const EXCESS_KEY: &[u8] = b"offline-limit-exceeded";
 
 impl OfflineCardRecord {
     /// Returns the amount that counts against the store's limit, in minor units.
@@ -43,13 +46,21 @@ impl OfflineCardRecord {
         }
     }
 
-    /// Returns the amounts to take back from gift cards, which together never exceed the loss.
-    fn claims(&self) -> Vec<(&BearerCode, i64)> {
-        let is_declined = matches!(
+    /// Whether the acquirer has refused to pay.
+    pub fn is_declined(&self) -> bool {
+        matches!(
             self.outcome,
             Some(CardOutcome::Declined { .. } | CardOutcome::Withdrawn { .. })
-        );
-        let mut left = if is_declined { self.lost_minor() } else { 0 };
+        )
+    }
+
+    /// Returns the amounts to take back from gift cards, which together never exceed the loss.
+    fn claims(&self) -> Vec<(&BearerCode, i64)> {
+        let mut left = if self.is_declined() {
+            self.lost_minor()
+        } else {
+            0
+        };
 
         let mut claims = Vec::new();
         for (number, loaded) in &self.loads {
@@ -102,7 +113,9 @@ impl OfflineCardRecord {
             }
             .note()
         });
-        Some(reclaimed.fold(paid.note().followed_by(now), Note::followed_by))
+        let credited = self.credited.iter().filter(|_| is_lost).cloned();
+        let details = reclaimed.chain(credited);
+        Some(details.fold(paid.note().followed_by(now), Note::followed_by))
     }
 }
 
@@ -122,6 +135,15 @@ impl StoreView<'_> {
         match self.row(Table::OfflineCard, reference)? {
             None => self.row(Table::FinalOfflineCard, reference),
             open => Ok(open),
+        }
+    }
+
+    /// Returns the offline payment that a receipt's tender stands for, if it is one.
+    pub fn offline_card_of(&self, tender: &CardTenderRef) -> Result<Option<OfflineCardRecord>> {
+        let sold = self.receipt(&tender.receipt)?.unwrap_or_default();
+        match sold.offline.get(&tender.tender) {
+            Some(reference) => self.offline_card(reference),
+            None => Ok(None),
         }
     }
 
@@ -180,6 +202,113 @@ impl Rules<'_> {
                 }
             }
         }
+
+        self.track_credited_balances(receipt)?;
+
+        // A payment that its lane knew to be over the limit has an exception of its own.
+        let mut payments = receipt.offline_card_payments();
+        if payments.any(|payment| !payment.card.over_limit) {
+            self.report_excess_exposure(entry)?;
+        }
+        Ok(())
+    }
+
+    /// Records the account payments that offline payments have funded, and the gift cards that they have funded through an
+    /// exchange.
+    fn track_credited_balances(&mut self, receipt: &Receipt) -> Result<()> {
+        for fund in receipt.detail.funding.iter().flatten() {
+            let mut lines = receipt.lines.iter();
+            let line = lines.find(|line| Some(line.number) == fund.line);
+            let (Some(line), Some(charge)) = (line, fund.origin.charge()) else {
+                continue;
+            };
+
+            // The store's own receipts are filed without their mark, and it has no offline payments for any others.
+            let mark = receipt.append_store_mark("");
+            let Some(id) = charge.source.receipt.strip_suffix(mark.as_str()) else {
+                continue;
+            };
+
+            let paid = Money::from_minor(fund.minor, receipt.change.currency());
+            let note = match (&line.detail.account, &line.detail.gift_card) {
+                (Some(customer), _) => exception::UnpaidOnAccount { paid, customer }.note(),
+                (None, Some(number)) if id != receipt.id.as_str() => {
+                    let digits = number.last_four();
+                    exception::UnpaidInExchange { paid, digits }.note()
+                }
+                _ => continue,
+            };
+
+            let sold = self.receipt_record(id)?;
+            if let Some(reference) = sold.offline.get(&charge.source.tender) {
+                self.add_credited_balance(reference, note)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds a balance to a payment's record, and to its exception if the payment has already been declined.
+    fn add_credited_balance(&mut self, reference: &str, note: Note) -> Result<()> {
+        let Some(mut record) = self.view().offline_card(reference)? else {
+            return Ok(());
+        };
+        record.credited.push(note.clone());
+        self.put_offline_card(&record)?;
+        if record.lost_minor() == 0 {
+            return Ok(());
+        }
+
+        let subject = Subject::of(reference);
+        let exceptions = self.view().exception_list()?;
+        let latest = exceptions
+            .iter()
+            .rfind(|raised| raised.kind == ExceptionKind::CardUnpaid && raised.subject == subject);
+        match latest {
+            Some(raised) => self.add_to_exception(raised.number, note),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the message about the exposure, if that exceeds the store's current limit.
+    fn excess_exposure(&self) -> Result<Option<Note>> {
+        let store = self.view();
+        let settings = store.settings();
+        let pending = store.exposure()?.minor;
+        let limit = settings.offline_cards.total_limit_minor(settings.currency);
+
+        let exceeded = exception::OfflineLimitExceeded {
+            amount: Money::from_minor(pending, settings.currency),
+            most: Money::from_minor(limit, settings.currency),
+        };
+        Ok((pending > limit).then_some(exceeded.note()))
+    }
+
+    /// Raises one exception for as long as the exposure stays above the limit, even if a manager settles it.
+    fn report_excess_exposure(&mut self, entry: &Entry) -> Result<()> {
+        let Some(message) = self.excess_exposure()? else {
+            return Ok(());
+        };
+        let raised: Option<u64> = self.row(Table::Meta, EXCESS_KEY)?;
+        if raised.is_some() {
+            return Ok(());
+        }
+
+        let kind = ExceptionKind::OfflineLimitExceeded;
+        let (lane, seq) = entry.id();
+        let number = self.raise_about(kind, Subject::of(kind), Some(lane), Some(seq), message)?;
+        self.put_row(Table::Meta, EXCESS_KEY, &number)
+    }
+
+    /// Settles the exception about the exposure, if that has fallen or the limit has risen far enough.
+    pub(crate) fn settle_excess_exposure(&mut self, at: LocalTime) -> Result<()> {
+        let raised: Option<u64> = self.row(Table::Meta, EXCESS_KEY)?;
+        if let Some(number) = raised
+            && self.excess_exposure()?.is_none()
+        {
+            let settlement = Settlement::by_rule(at, "the payments are within the limit");
+            self.record_settlement(number, &settlement)?;
+            self.remove_row(Table::Meta, EXCESS_KEY)?;
+        }
         Ok(())
     }
 
@@ -222,6 +351,7 @@ impl Rules<'_> {
             outcome: None,
             refunded_minor: *sold.refunded_minor.get(&source.tender).unwrap_or(&0),
             loads: Vec::new(),
+            credited: Vec::new(),
         };
         self.put_offline_card(&record)?;
         Ok(record)
@@ -253,6 +383,9 @@ impl Rules<'_> {
             self.claim_gift_card(number, minor, record.payment.at.unix_ms)?;
         }
 
+        if exposed < was_exposed {
+            self.settle_excess_exposure(record.payment.at)?;
+        }
         if exposed == 0 && was_pending > 0 {
             self.settle_over_limit(record)?;
         }
@@ -278,7 +411,8 @@ impl Rules<'_> {
             return Ok(());
         }
 
-        let was_lost = record.lost_minor() > 0;
+        // Goods that came back after a decline were not refunded, so a later approval needs a manager too.
+        let was_lost = record.lost_minor() > 0 || record.is_declined();
         let earlier = record.outcome.replace(outcome.clone());
         self.put_offline_card(&record)?;
 

@@ -4,10 +4,29 @@
 //! for review.
 
 use i18n::{Note, exception};
-use model::{CardEvent, CardOperation, CardRequest, CardResponse, Event, Receipt};
+use model::{
+    CardEvent, CardOperation, CardRequest, CardResponse, Event, LaneId, LocalTime, Receipt,
+};
 
 use crate::log::apply::Rules;
-use crate::{Entry, ExceptionKind, Result};
+use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Subject};
+
+impl StoreView<'_> {
+    /// Returns whether `lane` must still make a refund that it has deferred. It must not once a manager has settled the
+    /// matter, or another lane has taken the sale over, because the customer may have their money already.
+    pub fn is_refund_owed(&self, lane: LaneId, request: &CardRequest) -> Result<bool> {
+        let subject = Subject::of(&request.reference);
+        let is_settled = self.exception_list()?.iter().any(|raised| {
+            raised.kind == ExceptionKind::CardInDoubt
+                && raised.subject == subject
+                && raised.settled.is_some()
+        });
+
+        // A charge can be reversed only once, whoever asks.
+        let is_reversal = request.operation.reversed().is_some();
+        Ok(!is_settled && (is_reversal || !self.was_card_handed_over(lane, request.cart)?))
+    }
+}
 
 impl Rules<'_> {
     pub fn apply_card_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
@@ -32,8 +51,25 @@ impl Rules<'_> {
                     lane: self.lane_number(entry.lane)?,
                     terminal: &request.terminal,
                 };
-                let message = in_doubt_note(request).followed_by(left.note());
-                self.raise_for_entry(ExceptionKind::CardInDoubt, entry, message)
+                let mut message = in_doubt_note(request).followed_by(left.note());
+                let original = request.operation.original().map(|it| &it.id);
+                if let Some(id) = request.intent.as_ref().or(original) {
+                    message = message.followed_by(exception::CardIntent { id }.note());
+                }
+                if request.operation.pays_back() {
+                    message = message.followed_by(exception::REFUND_COUNTED.note());
+                }
+
+                let (lane, seq) = entry.id();
+                let subject = Subject::of(&request.reference);
+                self.raise_about(
+                    ExceptionKind::CardInDoubt,
+                    subject,
+                    Some(lane),
+                    Some(seq),
+                    message,
+                )
+                .map(drop)
             }
             CardEvent::CardResponded {
                 request,
@@ -45,8 +81,24 @@ impl Rules<'_> {
                     return Ok(());
                 }
 
+                if !matches!(response, CardResponse::Unknown { .. }) {
+                    self.settle_card_exception(
+                        ExceptionKind::CardInDoubt,
+                        &request.reference,
+                        *at,
+                    )?;
+                }
+
+                if let CardResponse::Approved { approval } = response
+                    && self.record_late_inherited_charge(entry, request, approval)?
+                {
+                    return Ok(());
+                }
+
                 let is_shared = self.view().is_card_shared(request)?;
-                let Some(found) = resolution_note(request, response, is_shared) else {
+                let was_handed_over = self.view().was_card_handed_over(entry.lane, request.cart)?;
+                let Some(found) = resolution_note(request, response, is_shared, was_handed_over)
+                else {
                     return Ok(());
                 };
 
@@ -58,7 +110,7 @@ impl Rules<'_> {
                 let message = in_doubt_note(request)
                     .followed_by(answered.note())
                     .followed_by(found);
-                self.raise_for_entry(ExceptionKind::CardResolved, entry, message)
+                self.report_late_outcome(entry, (request, response), message, *at)
             }
             CardEvent::CardRequested { request } => {
                 self.record_reversal_request(entry.lane, request)
@@ -74,6 +126,48 @@ impl Rules<'_> {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Reports the outcome of a deferred request. The exception is settled once a receipt or a reversal accounts for the
+    /// money that has moved.
+    fn report_late_outcome(
+        &mut self,
+        entry: &Entry,
+        (request, response): (&CardRequest, &CardResponse),
+        message: Note,
+        at: LocalTime,
+    ) -> Result<()> {
+        let kind = ExceptionKind::CardResolved;
+        let subject = match (&request.operation, response) {
+            (CardOperation::Pay { .. }, CardResponse::Approved { approval }) => {
+                &approval.transaction.id
+            }
+            _ => &request.reference,
+        };
+        let (lane, seq) = entry.id();
+        self.raise_about(kind, Subject::of(subject), Some(lane), Some(seq), message)?;
+
+        match (request.operation.reversed(), response) {
+            (Some(charge), CardResponse::Approved { .. }) => {
+                self.settle_card_exception(kind, &charge.id, at)?;
+                self.settle_card_exception(kind, subject, at)
+            }
+            _ if is_as_counted(request, response) => self.settle_card_exception(kind, subject, at),
+            _ => Ok(()),
+        }
+    }
+
+    fn settle_card_exception(
+        &mut self,
+        kind: ExceptionKind,
+        subject: &str,
+        at: LocalTime,
+    ) -> Result<()> {
+        let subject = Subject::of(subject);
+        let settlement = Settlement::by_rule(at, "the card payment is accounted for");
+        self.settle_matching(&settlement, |raised| {
+            raised.kind == kind && raised.subject == subject
+        })
     }
 
     /// Reports the offline payments on a receipt that exceed the store's limit.
@@ -129,6 +223,11 @@ pub(crate) fn in_doubt_note(request: &CardRequest) -> Note {
             amount,
             source: Some(source),
             ..
+        }
+        | CardOperation::Reverse {
+            amount,
+            source: Some(source),
+            ..
         } => {
             let receipt = &source.receipt;
             exception::MaybeRefunded { amount, receipt }.note()
@@ -140,31 +239,51 @@ pub(crate) fn in_doubt_note(request: &CardRequest) -> Note {
     }
 }
 
+/// Whether a deferred request has ended as its sale assumed: a payment without a charge, and a refund in full.
+fn is_as_counted(request: &CardRequest, response: &CardResponse) -> bool {
+    match (&request.operation, response) {
+        (CardOperation::Pay { .. }, CardResponse::Declined { .. }) => true,
+        (refund @ CardOperation::Refund { .. }, CardResponse::Approved { approval }) => {
+            approval.amount >= refund.total()
+        }
+        _ => false,
+    }
+}
+
 /// Describes the late outcome of a card request and any action that is still needed.
 fn resolution_note(
     request: &CardRequest,
     response: &CardResponse,
     is_shared: bool,
+    was_handed_over: bool,
 ) -> Option<Note> {
     let is_reversal = matches!(
         request.operation,
         CardOperation::Reverse { .. } | CardOperation::Reject { .. }
     );
+    let is_owed =
+        request.operation.pays_back() && !request.operation.is_unattended() && !was_handed_over;
+
     Some(match response {
         CardResponse::Unknown { .. } => return None,
+        CardResponse::Approved { approval }
+            if is_owed && !is_reversal && !is_as_counted(request, response) =>
+        {
+            let refunded = approval.amount;
+            exception::PartlyRefunded { refunded }.note()
+        }
         CardResponse::Approved { .. } => {
             let action = match request.operation {
                 _ if is_shared => exception::CARD_SHARED,
                 CardOperation::Pay { .. } => exception::CHARGE_NOT_COUNTED,
                 CardOperation::Refund { .. }
-                | CardOperation::Reverse {
-                    source: Some(_), ..
-                } => exception::REFUND_NOT_COUNTED,
-                CardOperation::Reverse { .. } | CardOperation::Reject { .. } => {
-                    exception::NOTHING_LEFT
-                }
+                | CardOperation::Reverse { .. }
+                | CardOperation::Reject { .. } => exception::NOTHING_LEFT,
             };
             exception::CARD_DONE.note().followed_by(action.note())
+        }
+        CardResponse::Declined { reason, .. } if is_owed => {
+            exception::NotRefunded { reason }.note()
         }
         CardResponse::Declined { reason, .. } if is_reversal => {
             exception::NotReversed { reason }.note()

@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use model::{DuplicateReceipt, LaneId, Receipt, Tender};
+use model::{CardPayment, DuplicateReceipt, LaneId, Receipt, StrayCharge, Tender};
 
 use crate::history::reviews::Culprit;
 use crate::log::apply::Rules;
-use crate::{ExceptionKind, Result, StoreView, Subject, Table};
+use crate::{Entry, ExceptionKind, Result, StoreView, Subject, Table};
 
 fn key(lane: LaneId) -> Vec<u8> {
     [b"duplicates/".as_slice(), &lane.0].concat()
@@ -77,6 +77,9 @@ impl Rules<'_> {
         };
         let mut message = twice.note();
 
+        // The customer must not also get credit for a charge that is being reversed.
+        let strays = store.reported_strays(second.cart)?;
+
         let mut posted_twice = Vec::new();
         for (number, tender) in (1..).zip(&second.tenders) {
             // Card tenders need not be in `inherited`, because the terminal may have responded after the
@@ -91,10 +94,16 @@ impl Rules<'_> {
                     }
                     .note(),
                 );
+            } else if tender
+                .card()
+                .is_some_and(|card| strays.contains(&card.approval.transaction))
+            {
+                posted_twice.push(number);
             }
         }
 
         let mut waiting = store.pending_duplicates(lane)?;
+        self.claim_duplicate_charges(second)?;
         let number = self.raise_about(
             ExceptionKind::FinishedTwice,
             Subject::of(second.cart),
@@ -113,20 +122,50 @@ impl Rules<'_> {
 
     /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store
     /// credit issued by the void.
-    pub fn record_duplicate_void(&mut self, void: &Receipt) -> Result<()> {
+    pub fn record_duplicate_void(&mut self, entry: &Entry, void: &Receipt) -> Result<()> {
         for record in self.view().lanes()? {
-            self.record_duplicate_void_of(record.lane, void)?;
+            self.record_duplicate_void_of(entry, record.lane, void)?;
         }
         Ok(())
     }
 
-    fn record_duplicate_void_of(&mut self, lane: LaneId, void: &Receipt) -> Result<()> {
+    fn record_duplicate_void_of(
+        &mut self,
+        entry: &Entry,
+        lane: LaneId,
+        void: &Receipt,
+    ) -> Result<()> {
         let mut waiting = self.view().pending_duplicates(lane)?;
         let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
         let found = waiting.iter().find(|(_, one)| Some(&one.receipt) == voided);
-        let Some((&number, _)) = found else {
+        let Some((&number, duplicate)) = found else {
             return Ok(());
         };
+
+        let is_extra = |card: &&CardPayment| {
+            card.refund_of
+                .as_ref()
+                .is_some_and(|of| !duplicate.posted_twice.contains(&of.tender))
+        };
+        for card in void
+            .tenders
+            .iter()
+            .filter_map(Tender::card)
+            .filter(is_extra)
+        {
+            let card = CardPayment {
+                refund_of: None,
+                ..card.clone()
+            };
+            self.report_duplicate_charge(
+                entry,
+                &duplicate.receipt,
+                StrayCharge {
+                    cart: void.cart,
+                    card,
+                },
+            )?;
+        }
 
         waiting.remove(&number);
         self.put_row(Table::Meta, key(lane), &waiting)?;

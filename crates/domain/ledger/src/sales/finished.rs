@@ -28,6 +28,15 @@ fn key(cart: CartId) -> Vec<u8> {
 }
 
 impl StoreView<'_> {
+    /// Returns whether a sale's valid receipt is from another lane than the one with this number, or `None` if the sale is
+    /// not finished. A void does not count, because that lane's receipt would still stand.
+    pub(crate) fn is_paid_without(&self, cart: CartId, lane: u32) -> Result<Option<bool>> {
+        Ok(self.finished_sale(cart)?.map(|finished| match finished {
+            FinishedRecord::Receipt(id) => !id.starts_with(&format!("{lane}-")),
+            FinishedRecord::Voided => false,
+        }))
+    }
+
     pub(crate) fn finished_sale(&self, cart: CartId) -> Result<Option<FinishedRecord>> {
         let next = self.tables.scan(Table::Finished, &key(cart), 1)?.pop();
         let next = next.and_then(|(key, value)| {

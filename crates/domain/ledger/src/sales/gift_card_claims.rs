@@ -38,10 +38,10 @@ impl StoreView<'_> {
 
             // A sale that has reserved part of the balance may still finish.
             let escrow = self.escrow(&LimitedResource::GiftCard(claim.number.clone()))?;
-            let most = claim
-                .taken_minor
-                .saturating_add(self.available_units(&escrow)?);
-            let target = unspent.min(most).min(claim.claimed_minor).max(0);
+            let target = unspent
+                .saturating_sub(escrow.held_units())
+                .min(claim.claimed_minor)
+                .max(0);
 
             if target != claim.taken_minor {
                 due.push((claim.number, target.saturating_sub(claim.taken_minor)));

@@ -3,9 +3,9 @@
 use catalog::Reference;
 use i18n::{Note, exception};
 use model::{
-    CardEvent, CardOperation, CardRequest, CardResponse, CardTransaction, Cart, CartEvent, CartId,
-    Event, LaneId, OpenSale, Receipt, ReceiptId, Register, Reservation, SaleEvent, StrayCharge,
-    TakeoverSource, Tender,
+    CardApproval, CardEvent, CardOperation, CardRequest, CardResponse, CardTransaction, Cart,
+    CartEvent, CartId, Event, LaneId, OpenSale, Receipt, ReceiptId, Register, Reservation,
+    SaleEvent, StrayCharge, TakeoverSource, Tender,
 };
 use money::Money;
 use sale::evolve;
@@ -29,6 +29,9 @@ pub(crate) struct OpenSaleRecord {
     pub reservations: Vec<Reservation>,
     /// See [`model::Risk::seen`].
     pub seen: Vec<(LaneId, Seq)>,
+    /// See [`model::Risk::awaits_other_store`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_other_store: bool,
     pub is_taken_over: bool,
 }
 
@@ -58,8 +61,9 @@ struct HandoverRecord {
     awaits_card: bool,
     /// The charge that resulted from a card request that the new lane inherited from the old lane.
     inherited: Option<CardTransaction>,
-    /// Whether it is unclear if a stray charge still needs to be reversed. A third lane or a manual review
-    /// may already have handled it.
+    /// The charges that a lane has been told to reverse, or that the void of a duplicate receipt pays back.
+    strays: Vec<CardTransaction>,
+    /// Whether it is unclear if a stray charge still needs to be reversed, because a third lane may have recorded it.
     is_unclear: bool,
     /// The old lane's tenders. They are stored when that lane surrenders the sale, and kept until they are
     /// reconciled.
@@ -117,6 +121,18 @@ impl StoreView<'_> {
         self.row(Table::Handover, name)
     }
 
+    /// Returns the charges for a sale that a lane has been told to reverse.
+    pub(crate) fn reported_strays(&self, cart: CartId) -> Result<Vec<CardTransaction>> {
+        let mut strays = Vec::new();
+        for turn in 0.. {
+            match self.handover(&cart.takeover_id(turn))? {
+                Some(record) => strays.extend(record.strays),
+                None => break,
+            }
+        }
+        Ok(strays)
+    }
+
     /// Returns the number of the lane that took over a sale. `handover` is the takeover id.
     pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>> {
         Ok(self.handover(handover)?.map(|record| record.to))
@@ -132,6 +148,48 @@ impl StoreView<'_> {
     pub fn is_card_shared(&self, request: &CardRequest) -> Result<bool> {
         let first = self.handover(&request.cart.takeover_id(0))?;
         Ok(request.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
+    }
+
+    /// Returns how much a refund or reversal takes off the payments of a sale that was taken over. A reversal's own amount
+    /// includes the tip, which pays for nothing.
+    fn paid_back_minor(&self, takeover_id: &str, operation: &CardOperation) -> Result<i64> {
+        let (tenders, number) = match operation {
+            CardOperation::Reverse {
+                source: Some(source),
+                ..
+            } => {
+                let entry = self
+                    .receipt(&source.receipt)?
+                    .and_then(|record| record.entry);
+                let receipt = entry
+                    .map(|entry| self.receipt_in_entry(entry))
+                    .transpose()?;
+                (receipt.flatten().map(|it| it.tenders), source.tender)
+            }
+            CardOperation::Reverse {
+                tender: Some(number),
+                ..
+            } => (self.handover(takeover_id)?.map(|it| it.tenders), *number),
+            _ => (None, 0),
+        };
+
+        let mut numbered = (1..).zip(tenders.into_iter().flatten());
+        let tender = numbered.find(|(position, _)| *position == number);
+        Ok(tender
+            .map_or(operation.amount(), |(_, tender)| tender.amount())
+            .minor())
+    }
+
+    /// Returns whether another lane took a sale over from `lane` during a card request, and so has the last word on it.
+    pub(crate) fn was_card_handed_over(&self, lane: LaneId, cart: CartId) -> Result<bool> {
+        let mut turn = 0;
+        while let Some(record) = self.handover(&cart.takeover_id(turn))? {
+            if record.from.lane == lane && record.from.has_card {
+                return Ok(true);
+            }
+            turn += 1;
+        }
+        Ok(false)
     }
 
     /// Describes the card payments that a lane made for a sale that was taken over, if the new lane does not
@@ -262,6 +320,7 @@ impl Rules<'_> {
                     open.reservations.clone_from(reservations);
                     if let Some(risk) = risk {
                         open.seen.clone_from(&risk.seen);
+                        open.awaits_other_store |= risk.awaits_other_store;
                     }
                 }
             }
@@ -399,6 +458,7 @@ impl Rules<'_> {
             tenders: cart.tenders.clone(),
             awaits_card: from.has_card,
             inherited: None,
+            strays: Vec::new(),
             is_unclear: false,
             old_tenders: None,
         };
@@ -424,8 +484,11 @@ impl Rules<'_> {
                 Some(CardResponse::Approved { approval }),
                 CardOperation::Pay { amount, .. } | CardOperation::Reject { amount, .. },
             ) => amount.minor().min(approval.amount.minor()),
-            (Some(CardResponse::Approved { .. }), operation) => {
-                operation.amount().minor().saturating_neg()
+            (Some(CardResponse::Approved { .. }) | None, operation) if operation.pays_back() => {
+                let paid_back = self
+                    .view()
+                    .paid_back_minor(&inherited.takeover_id, operation)?;
+                paid_back.saturating_neg()
             }
             _ => 0,
         };
@@ -433,12 +496,70 @@ impl Rules<'_> {
         self.reconcile_payments(entry, &inherited.takeover_id, |record| {
             if std::mem::take(&mut record.awaits_card) {
                 record.counted_minor = record.counted_minor.saturating_add(minor);
-                record.is_unclear |= response.is_none();
+
                 if let Some(CardResponse::Approved { approval }) = response {
                     record.inherited = Some(approval.transaction.clone());
                 }
             }
         })
+    }
+
+    /// Notes that the void of a duplicate receipt will pay its charges back, so that nothing else does.
+    pub fn claim_duplicate_charges(&mut self, duplicate: &Receipt) -> Result<()> {
+        for turn in 0.. {
+            let name = duplicate.cart.takeover_id(turn);
+            let Some(mut record) = self.view().handover(&name)? else {
+                break;
+            };
+
+            let cards = duplicate.tenders.iter().filter_map(Tender::card);
+            record
+                .strays
+                .extend(cards.map(|card| card.approval.transaction.clone()));
+            self.put_row(Table::Handover, &name, &record)?;
+        }
+        Ok(())
+    }
+
+    /// Handles the late approval of a payment that moved with a sale, and that the new lane has continued without.
+    /// Whichever lane first learns of that charge reverses it. Returns `false` if a receipt may have it.
+    pub fn record_late_inherited_charge(
+        &mut self,
+        entry: &Entry,
+        request: &CardRequest,
+        approval: &CardApproval,
+    ) -> Result<bool> {
+        let (Some(inherited), CardOperation::Pay { .. }) = (&request.inherited, &request.operation)
+        else {
+            return Ok(false);
+        };
+        let record = self.view().handover(&inherited.takeover_id)?;
+        let Some(mut record) = record.filter(|record| !record.is_unclear) else {
+            return Ok(false);
+        };
+        if self
+            .view()
+            .is_paid_without(record.cart, record.from.number)?
+            == Some(false)
+        {
+            return Ok(false);
+        }
+
+        if !record.strays.contains(&approval.transaction) {
+            record.strays.push(approval.transaction.clone());
+            self.put_row(Table::Handover, &inherited.takeover_id, &record)?;
+
+            let card = request.to_payment(approval.clone());
+            self.report_inherited_charge(
+                entry,
+                record.from.number,
+                StrayCharge {
+                    cart: record.cart,
+                    card,
+                },
+            )?;
+        }
+        Ok(true)
     }
 
     /// Reconciles the payments after a takeover, once the old and new lanes have both reported. A card charge
@@ -459,7 +580,13 @@ impl Rules<'_> {
         if !record.awaits_card
             && let Some(mut old_tenders) = record.old_tenders.take()
         {
+            old_tenders.retain(|tender| {
+                !tender
+                    .card()
+                    .is_some_and(|card| record.strays.contains(&card.approval.transaction))
+            });
             for charge in record.take_stray_charges(&mut old_tenders) {
+                record.strays.push(charge.card.approval.transaction.clone());
                 self.report_stray_charge(entry, record.from.lane, record.to, charge)?;
             }
 
@@ -502,7 +629,7 @@ impl Rules<'_> {
     /// the second must void it. See the `duplicates` module.
     fn record_finished_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         if receipt.voids_duplicate() {
-            return self.record_duplicate_void(receipt);
+            return self.record_duplicate_void(entry, receipt);
         }
 
         match self.view().finished_sale(receipt.cart)? {

@@ -188,7 +188,7 @@ impl Rules<'_> {
         self.raise_conflict(ExceptionKind::UnpostedOnClone, cause, entry.id(), message)
     }
 
-    /// Returns `None` for an event that leaves the store with the same cash and goods.
+    /// Returns `None` for an event that leaves the store with the same cash, goods and invoices.
     fn describe_unposted(&self, body: &EntryBody, event: &Event) -> Option<(Unposted, Note)> {
         let paid = |cart: &Cart| {
             let zero = Money::zero(self.view().settings().currency);
@@ -213,6 +213,13 @@ impl Rules<'_> {
                 _ => exception::PaidOutOnCopy { amount, reason }.note(),
             },
             Event::Drawer(DrawerEvent::BalancesOpened { .. }) => exception::EDITED_ON_COPY.note(),
+            Event::Customer(model::CustomerEvent::InvoiceIssued { invoice, .. }) => {
+                exception::InvoiceOnCopy {
+                    number: &invoice.number,
+                    receipt: &invoice.receipt,
+                }
+                .note()
+            }
             Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => exception::HeldOnCopy {
                 slip: ticket,
                 amount: paid(open),

@@ -1,4 +1,4 @@
-//! Card charges that a lane made after its sale had been taken over.
+//! Card charges for a sale that was taken over, which the new lane has not counted.
 //!
 //! Each charge raises an exception, which stays open until the lane reverses the charge
 //! ([`sale::reverse_stray_charge`]). If a manager settles the exception first, the charge is not reversed.
@@ -17,6 +17,9 @@ struct StrayRecord {
     charge: StrayCharge,
     /// The number of the card request that the lane made to reverse the charge.
     request: Option<u64>,
+    /// The number of the lane that the sale was taken from, if that lane may still complete it with this charge.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    rival: Option<u32>,
 }
 
 /// Stray charges by exception number.
@@ -34,7 +37,11 @@ impl StoreView<'_> {
     /// Returns the next charge that a lane has to reverse.
     pub fn next_stray_charge(&self, lane: LaneId) -> Result<Option<StrayCharge>> {
         for (number, stray) in self.stray_charges(lane)? {
-            if stray.request.is_none() && self.is_exception_open(number)? {
+            let is_settled = match stray.rival {
+                Some(rival) => self.is_paid_without(stray.charge.cart, rival)? == Some(true),
+                None => true,
+            };
+            if is_settled && stray.request.is_none() && self.is_exception_open(number)? {
                 return Ok(Some(stray.charge));
             }
         }
@@ -59,21 +66,85 @@ impl Rules<'_> {
             request: charge.card.number,
             terminal: &charge.card.terminal,
         };
+        self.add_stray_charge(
+            entry,
+            lane,
+            message.note(),
+            StrayRecord {
+                charge,
+                request: None,
+                rival: None,
+            },
+        )
+    }
+
+    /// Raises an exception for a charge that the entry's lane learned of after it had continued without it. `from` is the
+    /// number of the lane that it took the sale from.
+    pub fn report_inherited_charge(
+        &mut self,
+        entry: &Entry,
+        from: u32,
+        charge: StrayCharge,
+    ) -> Result<()> {
+        let message = exception::InheritedCharge {
+            from,
+            to: self.lane_number(entry.lane)?,
+            amount: charge.card.approval.amount,
+            terminal: &charge.card.terminal,
+        };
+        self.add_stray_charge(
+            entry,
+            entry.lane,
+            message.note(),
+            StrayRecord {
+                charge,
+                request: None,
+                rival: Some(from),
+            },
+        )
+    }
+
+    /// Raises an exception for a charge on the duplicate `receipt`, which the entry has voided.
+    pub fn report_duplicate_charge(
+        &mut self,
+        entry: &Entry,
+        receipt: &str,
+        charge: StrayCharge,
+    ) -> Result<()> {
+        let message = exception::DuplicateCharge {
+            receipt,
+            lane: self.lane_number(entry.lane)?,
+            amount: charge.card.approval.amount,
+            terminal: &charge.card.terminal,
+        };
+        self.add_stray_charge(
+            entry,
+            entry.lane,
+            message.note(),
+            StrayRecord {
+                charge,
+                request: None,
+                rival: None,
+            },
+        )
+    }
+
+    fn add_stray_charge(
+        &mut self,
+        entry: &Entry,
+        lane: LaneId,
+        message: i18n::Note,
+        stray: StrayRecord,
+    ) -> Result<()> {
         let number = self.raise_exception(
             ExceptionKind::StrayCharge,
             Some(entry.lane),
             Some(entry.seq),
-            message.note(),
+            message,
         )?;
 
         let mut strays = self.view().stray_charges(lane)?;
-        strays.insert(
-            number,
-            StrayRecord {
-                charge,
-                request: None,
-            },
-        );
+        strays.insert(number, stray);
         self.put_row(Table::Meta, key(lane), &strays)
     }
 

@@ -219,8 +219,17 @@ impl sale::StoreQueries for StoreView<'_> {
         self.or_default(self.exposure())
     }
 
+    fn is_charge_declined(&self, charge: &model::CardTenderRef) -> bool {
+        let record = self.or_default(self.offline_card_of(charge));
+        record.is_some_and(|record| record.is_declined())
+    }
+
     fn safe_minor(&self) -> Option<i64> {
         self.or_default(self.safe_balance_minor())
+    }
+
+    fn frozen_minor(&self, number: &model::BearerCode) -> i64 {
+        self.or_default(self.frozen_minor(number))
     }
 
     fn unspent_units(&self, resource: &LimitedResource) -> i64 {

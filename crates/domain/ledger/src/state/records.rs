@@ -171,6 +171,9 @@ pub struct OfflineCardRecord {
     /// The amounts that the payment loaded onto gift cards, in minor units. They are known once its receipt is.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loads: Vec<(model::BearerCode, i64)>,
+    /// A sentence about each other balance that the payment went to. The store names these, but takes nothing back.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub credited: Vec<Note>,
 }
 
 /// The number of times a promotion was redeemed, net of returns.
@@ -309,6 +312,8 @@ pub enum ExceptionKind {
     CardResolved,
     /// An offline card payment exceeded the store's limit, and could not be reversed.
     CardOverLimit,
+    /// The pending offline card payments together exceed the store's limit, because partitioned lanes accepted them.
+    OfflineLimitExceeded,
     /// A terminal refunded another card than the one that paid.
     CardDiffers,
     /// An offline card payment was later declined, or attempts to charge it kept failing for a long time.
@@ -353,6 +358,10 @@ pub enum ExceptionKind {
     LateReceipts,
     /// Two lanes that could not reach each other closed the same business day.
     ClosedTwice,
+    /// Two lanes that could not reach each other invoiced the same receipt, or canceled the same invoice.
+    InvoicedTwice,
+    /// Goods on an invoice were returned or voided, and the buyer has no credit note yet.
+    CreditNoteDue,
     /// A lane's system clock is wrong, so the lane uses the store's time instead.
     ClockWrong,
     /// A lane refused a release, or rolled it back.

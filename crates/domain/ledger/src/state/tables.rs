@@ -122,6 +122,10 @@ pub enum Table {
     HistoryPosition = 86,
     /// The concerns about customers that have raised an exception.
     CustomerFlag = 87,
+    /// The invoices and credit notes of each receipt, by receipt number.
+    Invoice = 90,
+    /// The receipts that each receipt takes goods back from, or whose returns take goods back from it.
+    ReturnLinks = 91,
     /// The payments on suspended sales in minor units, by ticket. A balance of zero has no row.
     Prepaid = 100,
     /// The receipts of other stores that this store has to send back, by local id.

@@ -81,6 +81,7 @@ impl Day {
             day: business_day(),
             by: None,
             seen: Vec::from_iter(self.journals.iter().map(|it| (it.lane, it.head.next_seq))),
+            awaits_other_store: false,
         };
         let journal = &mut self.journals[at];
         let cart = CartId {

@@ -239,7 +239,7 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     let reason = || "no answer".to_owned();
     let declined = || CardResponse::Declined {
         reason: reason(),
-        by_issuer: false,
+        cause: model::DeclineCause::Other,
     };
     let check = |operation, left: &str, approved_text: &str, declined_text: &str| {
         let (mut store, mut a) = one_lane();
@@ -273,6 +273,10 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
         ];
         assert_eq!(store.exceptions(), expected);
         let list = store.exception_list();
+        assert!(
+            list[0].settled.is_some(),
+            "the outcome is no longer unknown"
+        );
         for (exception, words) in list.iter().zip([left, approved_text, declined_text]) {
             assert_contains(&exception.message, words);
         }
@@ -286,8 +290,8 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     check(
         refund,
         "whether 12.00 was refunded to the card on receipt 1-000001. Cause: no answer.",
-        "check whether the customer was also refunded another way",
-        "No action is needed",
+        "It went through. No action is needed",
+        "Unless someone has made this same refund by hand",
     );
     check(
         reverse,

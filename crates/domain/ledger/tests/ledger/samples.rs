@@ -112,6 +112,7 @@ fn reservations_held() -> Event {
             day: business_day(),
             by: Some(reason("a regular")),
             seen: vec![(lane('b'), 301)],
+            awaits_other_store: false,
         })),
     })
 }
@@ -495,7 +496,7 @@ pub fn card_responses() -> [CardResponse; 3] {
         },
         CardResponse::Declined {
             reason: reason(),
-            by_issuer: false,
+            cause: model::DeclineCause::Other,
         },
         CardResponse::Unknown { reason: reason() },
     ]
@@ -526,6 +527,11 @@ fn card_events() -> Vec<Event> {
         at,
     });
     let others = [
+        CardEvent::CardIntentCreated {
+            number: 7,
+            intent: "pi_1".to_owned(),
+            at,
+        },
         CardEvent::CardCanceled {
             number: 7,
             by: by(),
@@ -1061,6 +1067,15 @@ fn day_events() -> Vec<Event> {
             by: by(),
             at,
         },
+        DrawerEvent::BalancesWrittenOff {
+            balances: model::ErasedBalances {
+                owed_minor: 500,
+                points: 20,
+            },
+            currency: money::Currency::USD,
+            day: "2026-11-27".parse().unwrap(),
+            at,
+        },
         DrawerEvent::SafeAdjusted {
             adjustment: model::SafeAdjustment {
                 day,
@@ -1163,6 +1178,14 @@ fn other_events() -> Vec<Event> {
             reason: "signed up twice".to_owned(),
             by: by(),
             at,
+        }),
+        Event::Customer(CustomerEvent::InvoiceIssued {
+            invoice: Box::new(model::Invoice {
+                cancels: Some("K7QF-1-00001".to_owned()),
+                credits: vec!["K7QF-2-00001".to_owned()],
+                ..testkit::invoices::invoice(2, "1-000001", usd(500))
+            }),
+            buyer: None,
         }),
         Event::Customer(CustomerEvent::CustomerFlagged {
             customer: "700".into(),

@@ -13,8 +13,8 @@ use crate::common::{
     assert_contains, card_requested, card_responded, open_exceptions, open_kinds, voucher,
 };
 use crate::fixtures::{
-    DAY, Journal, TestStore, card_payment, cart_id, completed_fact, fixed_time, gift_card_tender,
-    lane, receipt, register_fact, usd,
+    DAY, Journal, TestStore, card_payment, card_refund, cart_id, completed_fact, fixed_time,
+    gift_card_tender, lane, receipt, register_fact, usd,
 };
 use crate::offline::approval;
 use crate::samples::{completed, full_cart};
@@ -94,6 +94,16 @@ fn card_request(
     })
 }
 
+fn deferred(request: Box<CardRequest>) -> Event {
+    Event::Card(CardEvent::CardDeferred {
+        request,
+        unknown_reason: "no answer".to_owned(),
+        reason: "a queue".to_owned(),
+        by: "101".into(),
+        at: fixed_time(),
+    })
+}
+
 fn approved(charge: &str) -> CardResponse {
     CardResponse::Approved {
         approval: Box::new(approval(500, charge, false)),
@@ -103,7 +113,7 @@ fn approved(charge: &str) -> CardResponse {
 fn declined() -> CardResponse {
     CardResponse::Declined {
         reason: "unknown".to_owned(),
-        by_issuer: false,
+        cause: model::DeclineCause::Other,
     }
 }
 
@@ -161,16 +171,27 @@ impl Sale {
             "b takes" => (1, takeover(0)),
             "b hears of" | "b hears that r is reversed" => (1, responded(approved(paid))),
             "b hears of none" | "b hears that r stands" => (1, responded(declined())),
-            "b leaves it" => (
+            "b leaves it" => (1, deferred(request)),
+            "b voids" => (
                 1,
-                Event::Card(CardEvent::CardDeferred {
-                    request,
-                    unknown_reason: "no answer".to_owned(),
-                    reason: "a queue".to_owned(),
-                    by: "101".into(),
+                Event::Sale(SaleEvent::CartVoided {
+                    cart: cart(0, "").id,
+                    reason: "left".to_owned(),
                     at: fixed_time(),
                 }),
             ),
+            "b hears late of" => (1, card_responded(&request, approved(paid), true)),
+            "a finishes" | "b finishes" => {
+                let lane = usize::from(action.starts_with('b'));
+                let id = format!("{}-1", lane + 1).as_str().into();
+                (
+                    lane,
+                    completed(Receipt {
+                        id,
+                        ..paid_receipt(cart(0, "").id, paid)
+                    }),
+                )
+            }
             "c takes from a" => (2, takeover(0)),
             "c takes from b" => (2, takeover(1)),
             _ => panic!("there is no step {step:?}"),
@@ -241,8 +262,11 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
             "",
             false,
         ),
-        // Another lane or a person may have accounted for the charge.
-        ("b takes:? / b leaves it / a gives up:x", "", true),
+        // The new lane has continued without the payment.
+        ("b takes:? / b leaves it / a gives up:x", "x", false),
+        ("b takes:? / a gives up:x / b leaves it", "x", false),
+        ("b takes:? / b leaves it / a gives up", "", false),
+        // Another lane may have accounted for the charge.
         ("b takes / c takes from a:x / a gives up:x", "", true),
         (
             "b takes:? / c takes from b:? / b hears of none / a gives up:x",
@@ -265,6 +289,44 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
         assert!(
             !has(ExceptionKind::StrayCharge) && !has(ExceptionKind::CardResolved),
             "{steps}: {open:?}"
+        );
+    }
+}
+
+#[test]
+fn exactly_one_lane_reverses_a_payment_that_a_takeover_left_behind() {
+    // (steps after `b` has continued without the payment, the lanes that reverse it)
+    let cases = [
+        ("b finishes:$ / b hears late of:x", "b"),
+        ("b hears late of:x / b finishes:$", "b"),
+        ("b finishes:$ / b hears late of:x / a gives up:x", "b"),
+        ("b finishes:$ / a gives up / b hears late of:x", "b"),
+        ("b finishes:$ / a gives up:x / b hears late of:x", "a"),
+        ("b finishes:$ / a gives up:x", "a"),
+        // The charge may yet pay, or has paid, for the old lane's receipt.
+        ("b hears late of:x", ""),
+        ("b hears late of:x / a finishes:x", ""),
+        ("a finishes:x / b hears late of:x", ""),
+        ("b voids / b hears late of:x / a finishes:x", ""),
+        ("b voids / b hears late of:x / a gives up:x", "a"),
+        // The void of the duplicate receipt pays it back.
+        ("b finishes:$ / a finishes:x / b hears late of:x", ""),
+    ];
+    for (steps, expected) in cases {
+        let sale = Sale::from_steps(&format!("b takes:? / b leaves it / {steps}"));
+
+        let view = sale.store.view();
+        let reverses = |name: &char| view.next_stray_charge(lane(*name)).unwrap().is_some();
+        assert_eq!(
+            String::from_iter("abc".chars().filter(reverses)),
+            expected,
+            "{steps}"
+        );
+        let is_in_dispute = steps.starts_with("b voids") && steps.contains("a finishes");
+        assert_eq!(
+            open_kinds(&sale.store).contains(&ExceptionKind::PaymentsDiffer),
+            is_in_dispute,
+            "{steps}"
         );
     }
 }
@@ -562,4 +624,61 @@ fn a_second_receipt_is_reported_even_if_the_first_is_sealed() {
         (duplicate.first.as_str(), &duplicate.posted_twice[..]),
         ("1-000007", &[1][..])
     );
+}
+
+#[test]
+fn a_tip_that_is_reversed_during_a_takeover_is_no_difference() {
+    for is_deferred in [false, true] {
+        let mut sale = Sale::from_steps("b takes:x?");
+        let operation = CardOperation::Reverse {
+            amount: usd(600),
+            original: approval(600, "x", false).transaction,
+            tender: Some(1),
+            source: None,
+        };
+        let inherited = InheritedCardRequest {
+            number: 7,
+            takeover_id: cart(0, "").takeover_id(),
+        };
+
+        let request = card_request(operation, Some(inherited));
+        sale.write(
+            1,
+            if is_deferred {
+                deferred(request)
+            } else {
+                card_responded(&request, approved("x"), false)
+            },
+        );
+        sale.step("a gives up");
+
+        assert!(!open_kinds(&sale.store).contains(&ExceptionKind::PaymentsDiffer));
+    }
+}
+
+#[test]
+fn a_deferred_refund_is_owed_until_someone_else_may_have_made_it() {
+    let request = card_request(
+        card_refund(500, &approval(500, "x", false).transaction),
+        None,
+    );
+    let is_owed = |sale: &Sale| {
+        sale.store
+            .view()
+            .is_refund_owed(lane('a'), &request)
+            .unwrap()
+    };
+
+    for is_taken_over in [false, true] {
+        let mut sale = Sale::new();
+        sale.write(0, deferred(request.clone()));
+        assert!(is_owed(&sale));
+
+        if is_taken_over {
+            sale.step("b takes:?");
+        } else {
+            sale.store.settle('c', 1);
+        }
+        assert!(!is_owed(&sale));
+    }
 }
