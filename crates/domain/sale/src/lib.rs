@@ -33,10 +33,10 @@ pub use keys::keys;
 pub use operations::clerk::OfficeClerk;
 pub use operations::costs::move_merged_stock;
 pub use operations::customers as customer_rules;
-pub use operations::day::{day_to_close, reclaim_gift_card, write_off_card};
+pub use operations::day::{day_to_close, reclaim_gift_card, write_off_balances, write_off_card};
 pub use operations::drawer::adjust_safe;
 pub use operations::stock_review;
-pub use payment::card::handle_card_response;
+pub use payment::card::{handle_card_response, record_card_intent};
 pub use payment::offline::offline_cards_left;
 pub use pricing::limits::unavailable_promotions;
 pub use pricing::price::{

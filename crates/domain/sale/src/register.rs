@@ -52,6 +52,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
         Event::Customer(
             CustomerEvent::CustomersMerged { .. }
             | CustomerEvent::CustomerErased { .. }
+            | CustomerEvent::InvoiceIssued { .. }
             | CustomerEvent::CustomerFlagged { .. },
         )
         | Event::Stock(_) => {}
@@ -220,6 +221,7 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
         | DrawerEvent::BalancesOpened { .. }
         | DrawerEvent::SafeCounted { .. }
         | DrawerEvent::SafeAdjusted { .. }
+        | DrawerEvent::BalancesWrittenOff { .. }
         | DrawerEvent::CashMoved { .. }
         | DrawerEvent::PrepaymentRefunded { .. }
         | DrawerEvent::TenderDropped { .. } => {}
@@ -519,6 +521,13 @@ fn evolve_cards(register: &mut Register, event: &CardEvent) {
                 _ => cards.in_flight = Some(Box::new(open)),
             }
         }
+        CardEvent::CardIntentCreated { number, intent, .. } => {
+            if let Some(open) = &mut cards.in_flight
+                && open.request.number == *number
+            {
+                open.request.intent = Some(intent.clone());
+            }
+        }
         CardEvent::CardCanceled { number, .. } => {
             if let Some(open) = &mut cards.in_flight
                 && open.request.number == *number
@@ -540,18 +549,11 @@ fn evolve_cards(register: &mut Register, event: &CardEvent) {
             cards
                 .in_flight
                 .take_if(|open| open.request.number == request.number);
-            // If a reversal is deferred, its tender still counts as paid. Retrying the reversal would undo
-            // that payment, so do not queue it.
-            if !matches!(
-                request.operation,
-                CardOperation::Reverse { source: None, .. }
-            ) {
-                cards.defer_request(PendingCardRequest {
-                    request: request.as_ref().clone(),
-                    unknown_reason: Some(unknown_reason.clone()),
-                    canceled: false,
-                });
-            }
+            cards.defer_request(PendingCardRequest {
+                request: request.as_ref().clone(),
+                unknown_reason: Some(unknown_reason.clone()),
+                canceled: false,
+            });
         }
     }
 }

@@ -45,6 +45,11 @@ pub trait StoreQueries {
         false
     }
 
+    /// Returns the part of a gift card's balance that head office has repudiated, in minor units.
+    fn frozen_minor(&self, _number: &model::BearerCode) -> i64 {
+        0
+    }
+
     /// Returns the units of a limited resource that no receipt has spent.
     fn unspent_units(&self, _resource: &LimitedResource) -> i64 {
         1
@@ -90,6 +95,11 @@ pub trait StoreQueries {
     /// Returns the store's offline card payments that are on receipts and have no result yet.
     fn offline_exposure(&self) -> OfflineExposure {
         OfflineExposure::default()
+    }
+
+    /// Whether this card payment was approved offline, and the acquirer has since refused to pay it.
+    fn is_charge_declined(&self, _charge: &model::CardTenderRef) -> bool {
+        false
     }
 
     /// Returns the cash in the store's safe in minor units, or `None` if it has never been counted.
@@ -198,6 +208,11 @@ pub trait StoreQueries {
 pub trait LiveQueries {
     /// Returns the recorded state that these answers build on.
     fn recorded(&self) -> &dyn StoreQueries;
+
+    /// Whether this lane's connected card terminal has failed to respond, and has not responded since.
+    fn is_terminal_down(&self) -> bool {
+        false
+    }
 
     /// Whether this lane's clock may be wrong and cannot be corrected automatically.
     fn is_date_uncertain(&self) -> bool {

@@ -137,6 +137,7 @@ pub fn reverse_stray_charge(
         terminal: card.terminal,
         route: card.route,
         inherited: None,
+        intent: None,
         operation: CardOperation::Reverse {
             amount: card.approval.amount,
             original: card.approval.transaction,

@@ -5,8 +5,8 @@
 
 use catalog::{Permission, Settings};
 use model::{
-    BusinessDay, CardEvent, CardWriteOff, Cart, CartEvent, DrawerEvent, Event, LocalTime, Refusal,
-    Register,
+    BusinessDay, CardEvent, CardWriteOff, Cart, CartEvent, DrawerEvent, ErasedBalances, Event,
+    LaneDayStatus, LocalTime, Refusal, Register,
 };
 
 use crate::{Context, Decider, Decision, Result, StoreQueries};
@@ -32,6 +32,20 @@ pub(crate) fn today(register: &Register, ctx: &Context<'_>) -> BusinessDay {
 pub fn write_off_card(register: &Register, write_off: &CardWriteOff, ctx: &Context<'_>) -> Event {
     Event::Card(CardEvent::CardWrittenOff {
         write_off: write_off.clone(),
+        day: today(register, ctx),
+        at: ctx.now,
+    })
+}
+
+/// Posts the balances of erased customers to the current business day.
+pub fn write_off_balances(
+    register: &Register,
+    balances: ErasedBalances,
+    ctx: &Context<'_>,
+) -> Event {
+    Event::Drawer(DrawerEvent::BalancesWrittenOff {
+        balances,
+        currency: ctx.currency(),
         day: today(register, ctx),
         at: ctx.now,
     })
@@ -212,8 +226,8 @@ impl Decider<'_> {
         })])
     }
 
-    /// Closes a business day for the whole store, and the earlier ones that nobody closed. The other lanes do not have
-    /// to be reachable. A day cannot be closed before the clock reaches it, so there is always an open day to sell in.
+    /// Closes a business day for the whole store, even if other lanes are unreachable. If none is, also closes the earlier
+    /// days that nobody closed. A day cannot be closed before the clock reaches it, so there is always an open day to sell in.
     pub fn close_store(&self, day: Option<&str>) -> Decision {
         self.require(Permission::CloseStore)?;
         self.register.require_no_sale()?;
@@ -234,9 +248,15 @@ impl Decider<'_> {
             return Err(Refusal::StoreClosed { day });
         }
 
+        // A missing lane may have closed an earlier day long ago, with sales that this lane has never seen.
+        let lanes = self.live.lane_day_statuses(&day);
+        let knows_all_closes = lanes
+            .iter()
+            .all(|lane| lane.status != LaneDayStatus::Missing);
+
         let unclosed = self.queries.unclosed_days().into_iter().map(|(day, _)| day);
         let forgotten = unclosed
-            .filter(|earlier| *earlier < day)
+            .filter(|earlier| knows_all_closes && *earlier < day)
             .take(FORGOTTEN_DAYS_MAX);
         let closes = forgotten.chain([day]).map(|day| {
             Event::Drawer(DrawerEvent::StoreClosed {

@@ -8,8 +8,9 @@
 //!
 //! While a request is in flight, the sale is frozen: it cannot be completed, voided, suspended or changed. If
 //! the terminal cannot report the outcome, a supervisor can defer the request for manual review
-//! ([`model::CardEvent::CardDeferred`]) and the sale continues without it. A charge that is discovered later is
-//! reversed.
+//! ([`model::CardEvent::CardDeferred`]) and the sale continues. A deferred charge does not count, and is reversed if it
+//! is discovered later. A deferred refund counts, and the lane completes it. Either way, the card ends up as the
+//! receipt says.
 //!
 //! If the sale was quoted for one card brand, a charge to any other brand is reversed.
 //!
@@ -21,8 +22,8 @@
 use catalog::{Permission, Role, code_contains_card_data, normalize_brand};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart,
-    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason, Refusal,
-    Register, Tender, TenderCommand, TenderKind, truncate_text,
+    CartEvent, CartId, Cashier, Command, DeclineCause, DrawerCommand, Event, PendingCardRequest,
+    Reason, Refusal, Register, Tender, TenderCommand, TenderKind, truncate_text,
 };
 use money::Money;
 
@@ -102,10 +103,28 @@ impl Decider<'_> {
         let expected = offline::expected_tender(self.register, &request);
         paying.check_unverified(expected.as_slice(), self)?;
 
-        paying
-            .events
-            .push(Event::Card(CardEvent::CardRequested { request }));
-        Ok(paying.events)
+        self.send_request(paying.events, request)
+    }
+
+    /// Adds a new request to `events`. The refund of a declined payment is not sent, since a terminal might pay it out.
+    pub fn send_request(&self, mut events: Vec<Event>, request: Box<CardRequest>) -> Decision {
+        let source = request.operation.source();
+        if source.is_some_and(|source| self.ctx.live.recorded().is_charge_declined(source)) {
+            return self.count_as_paid_back(events, &request);
+        }
+
+        events.push(Event::Card(CardEvent::CardRequested { request }));
+        Ok(events)
+    }
+
+    /// Adds the effects of a refund or reversal to `events`, without the terminal's approval.
+    fn count_as_paid_back(&self, mut events: Vec<Event>, request: &CardRequest) -> Decision {
+        if let Some(original) = request.operation.original() {
+            let assumed = CardApproval::new(request.operation.total(), original.clone());
+            let after = crate::register::register_after(self.register, &events);
+            events.extend(on_approved(&after, request, assumed, self.ctx)?);
+        }
+        Ok(events)
     }
 
     fn charge_operation(
@@ -231,13 +250,15 @@ impl Decider<'_> {
             .ok_or_else(|| terminal_busy(open))?;
         self.require(Permission::DeferCard)?;
 
-        Ok(vec![Event::Card(CardEvent::CardDeferred {
+        let events = vec![Event::Card(CardEvent::CardDeferred {
             request: Box::new(open.request.clone()),
             unknown_reason: unknown_reason.clone(),
             reason: require_reason(reason)?,
             by: self.operator.id(),
             at: self.now,
-        })])
+        })];
+
+        self.count_as_paid_back(events, &open.request)
     }
 }
 
@@ -249,6 +270,26 @@ pub(crate) fn check_no_card_payments(cart: &Cart) -> Result {
         Some((number, _)) => Err(Refusal::PaidByCard { number }),
         None => Ok(()),
     }
+}
+
+/// Records the provider's id for the payment in flight.
+pub fn record_card_intent(
+    register: &Register,
+    number: u64,
+    intent: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    let open = register.cards.in_flight.as_ref();
+    if open.is_none_or(|open| open.request.number != number) {
+        return Err(Refusal::NoCardRequest);
+    }
+
+    let intent = intent.to_owned();
+    Ok(vec![Event::Card(CardEvent::CardIntentCreated {
+        number,
+        intent,
+        at: ctx.now,
+    })])
 }
 
 /// Handles the terminal's response to the request with this number. This is not a command, because only the
@@ -282,7 +323,7 @@ pub fn handle_card_response(
             (
                 CardResponse::Declined {
                     reason,
-                    by_issuer: false,
+                    cause: DeclineCause::Other,
                 },
                 Some(approval),
             )
@@ -304,9 +345,19 @@ pub fn handle_card_response(
         (CardResponse::Declined { .. }, CardOperation::Reject { amount, card, .. }) if !late => {
             events.extend(offline::let_stand(register, request, *amount, card, ctx)?);
         }
+        (
+            CardResponse::Declined {
+                cause: DeclineCause::Unreachable,
+                ..
+            },
+            CardOperation::Pay { amount, .. },
+        ) if !late && !pending.canceled && request.inherited.is_none() => {
+            let after = crate::register::register_after(register, &events);
+            events.extend(fall_back_to_standalone(&after, *amount, ctx));
+        }
         (CardResponse::Approved { approval }, _) => events.extend(match late {
             // The request was part of a takeover, and the other lane may have recorded the charge as a
-            // payment. Do not reverse it.
+            // payment. The store decides whether to reverse it.
             true if ctx.queries.is_card_shared(request) => Vec::new(),
             true => reverse_late_charge(register, request, &approval, ctx),
             false => on_approved(register, request, *approval, ctx)?,
@@ -338,15 +389,31 @@ pub fn handle_card_response(
     Ok(events)
 }
 
+/// Refers a payment that has not been charged to the standalone terminal. If the store has none, or the payment needs an
+/// approval there, the cashier sees the decline instead.
+fn fall_back_to_standalone(register: &Register, amount: Money, ctx: &Context<'_>) -> Vec<Event> {
+    let Some(cashier) = &register.cashier else {
+        return Vec::new();
+    };
+    if takeover::taken_over_by(register, ctx).is_some() {
+        return Vec::new();
+    }
+
+    let operator = Operator::alone(cashier);
+    let referred =
+        Decider::new(register, &operator, ctx).refer_to_standalone(Some(&amount.to_string()));
+    referred.unwrap_or_default()
+}
+
 /// Converts a response to the form that is journaled.
 fn sanitize_response(response: CardResponse) -> CardResponse {
     match response {
         CardResponse::Approved { approval } => CardResponse::Approved {
             approval: Box::new(approval.sanitized()),
         },
-        CardResponse::Declined { reason, by_issuer } => CardResponse::Declined {
+        CardResponse::Declined { reason, cause } => CardResponse::Declined {
             reason: sanitize_reason(&reason),
-            by_issuer,
+            cause,
         },
         CardResponse::Unknown { reason } => CardResponse::Unknown {
             reason: sanitize_reason(&reason),
@@ -457,13 +524,8 @@ fn on_approved(
     };
 
     let card = Box::new(CardPayment {
-        number: request.number,
-        reference: request.reference.clone(),
-        terminal: request.terminal.clone(),
-        route: request.route.clone(),
-        approval,
         refund_of,
-        over_limit: false,
+        ..request.to_payment(approval)
     });
     if card.approval.offline && matches!(request.operation, CardOperation::Pay { .. }) {
         return offline::accept_or_reject(register, request, amount, card, ctx);
@@ -522,11 +584,11 @@ pub(super) fn paid(
 ///
 /// It names the store, the sale (its first lane and its cart number), and the request (its lane and number). The
 /// time tells apart two machines that run from copies of one disk. The letters keep it from resembling a card
-/// number, and it stays within Adyen's limit of 80 characters.
+/// number, and it stays within the 80 characters that every provider accepts.
 pub(crate) fn merchant_reference(cart: CartId, number: u64, ctx: &Context<'_>) -> String {
     format!(
-        "S{}-L{}-C{}-R{}N{number}-T{:x}",
-        ctx.store.short(),
+        "{}L{}-C{}-R{}N{number}-T{:x}",
+        model::merchant_reference_prefix(ctx.store),
         cart.lane.short(),
         cart.number,
         ctx.lane_number,
@@ -548,14 +610,14 @@ pub(super) fn follow_up_request(
             operation,
             route: None,
             inherited: None,
+            intent: None,
             at: ctx.now,
             ..request.clone()
         }),
     })
 }
 
-/// Reverses a charge that was approved too late, after the sale had already continued without it. A refund
-/// that is approved too late is left for manual review instead.
+/// Reverses a charge that was approved too late, after the sale had already continued without it.
 fn reverse_late_charge(
     register: &Register,
     request: &CardRequest,

@@ -44,12 +44,20 @@ impl Decider<'_> {
         })
     }
 
-    /// Returns whether a card belongs on the standalone terminal: the lane has no other, or the payment to refund
-    /// was made there.
+    /// Returns whether a card belongs on the standalone terminal: the lane has no other, the other one is down, or the
+    /// payment to refund was made there.
     pub fn needs_standalone(&self) -> bool {
-        if self.terminal.is_none() && self.settings().standalone_terminal {
+        // A refund goes back the way that its payment came, even during an outage.
+        let is_payment = || {
+            let paying = PaymentState::begin(self.register, &TenderKind::Card, self.ctx);
+            paying.is_ok_and(|paying| !paying.remaining_due().is_negative())
+        };
+        if self.settings().standalone_terminal
+            && (self.terminal.is_none() || (self.live.is_terminal_down() && is_payment()))
+        {
             return true;
         }
+
         let mut lines = self.register.cart.iter().flat_map(Cart::live_lines);
         lines.any(|line| line.detail.returned.is_some())
             && (refund_options(self.register, self.ctx).first())

@@ -11,11 +11,15 @@ use crate::input::{min_amount, parse_bearer_code};
 use crate::reservations::chain;
 use crate::{BalanceElsewhere, Context, Result};
 
-/// Returns a card's balance in this store as far as this lane knows, minus what the open sale has spent.
+/// Returns a card's balance in this store as far as this lane knows, minus what is frozen or the open sale has spent.
 fn balance_minor(cart: &Cart, number: &BearerCode, ctx: &Context<'_>) -> i64 {
     let known = ctx.queries.credit_minor(&gift_card_key(number));
     let spent = cart.tendered_to(&Account::GiftCard(number.clone()));
-    known.unwrap_or(0).saturating_sub(spent)
+    let frozen = ctx.queries.frozen_minor(number);
+    known
+        .unwrap_or(0)
+        .saturating_sub(frozen)
+        .saturating_sub(spent)
 }
 
 /// Refuses a card that is not known to have been sold in any store.

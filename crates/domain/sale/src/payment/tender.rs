@@ -573,6 +573,7 @@ impl Decider<'_> {
             operation,
             route: None,
             inherited: None,
+            intent: None,
             by: self.operator.cashier.employee.clone(),
             at: self.now,
         })

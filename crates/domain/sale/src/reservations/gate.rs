@@ -137,6 +137,7 @@ fn covers(granted: &LimitedResource, needed: &LimitedResource) -> bool {
 pub(crate) struct Allocation {
     drawn: Vec<Share>,
     risked: Vec<Demand>,
+    awaits_other_store: bool,
 }
 
 impl Allocation {
@@ -159,6 +160,7 @@ impl Allocation {
         let abroad = chain::risk_gift_card(&demand.reservation, held, self.risk_left(ctx), ctx)
             .map_err(|refusal| (more, refusal))?;
         let more = more - abroad.as_ref().map_or(0, |part| part.reservation.units);
+        self.awaits_other_store |= abroad.is_some();
         self.risked.extend(abroad);
         if more == 0 {
             return Ok(());
@@ -333,6 +335,7 @@ impl Allocation {
                 day: day::today(register, ctx),
                 by: ctx.reservations.risked_by.cloned(),
                 seen: ctx.live.journal_ends(),
+                awaits_other_store: self.awaits_other_store,
             })
         });
         Event::Cart(CartEvent::ReservationsHeld {

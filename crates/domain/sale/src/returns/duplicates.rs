@@ -102,7 +102,10 @@ fn ledger_only_reversals(
 
     for (number, tender) in (1..).zip(&receipt.tenders) {
         let is_balance = tender.kind().properties().location == TenderLocation::Ledger;
-        if !is_balance && !posted_twice.contains(&number) {
+        // Once the void is applied, the store has this lane's terminal reverse a charge that only the duplicate has.
+        let is_reversible =
+            tender.card().is_some() && ctx.terminal.is_some() && !tender.amount().is_negative();
+        if !is_balance && !is_reversible && !posted_twice.contains(&number) {
             continue;
         }
 

@@ -3,13 +3,15 @@
 //! There is no other source of a refund. Payments are refunded by [`catalog::TenderProperties::refund_order`]. Cash
 //! comes last and may be refunded with any method. A sufficiently senior employee can override the method for an
 //! open sale, and the receipt then names them.
+//!
+//! No override pays out a card payment that was declined later, or whose tip a void must return.
 
 use std::collections::BTreeSet;
 
 use catalog::{CustomerId, Permission};
 use model::{
-    CardCharge, Cart, CartEvent, CartPhase, Event, Fund, FundOrigin, Line, RefundOption, Refusal,
-    Register, StoreId, Tender, TenderKind, Totals, sum_unverified,
+    CardCharge, CardTenderRef, Cart, CartEvent, CartPhase, Event, Fund, FundOrigin, Line,
+    RefundOption, Refusal, Register, StoreId, Tender, TenderKind, Totals, sum_unverified,
 };
 use money::{Currency, Money};
 
@@ -29,6 +31,8 @@ pub(crate) struct RefundPlan {
     /// The tender types allowed for refunds without a receipt.
     unreceipted_tenders: BTreeSet<TenderKind>,
     allows_any_method: bool,
+    /// The card payments that no other method may refund, each with the reason.
+    card_only: Vec<(CardTenderRef, Refusal)>,
 }
 
 impl RefundPlan {
@@ -37,7 +41,21 @@ impl RefundPlan {
         let mark = ctx.store.mark();
         let mut funds = funding::exchange(cart, totals, ctx.reference).unused;
         funds.sort_by_key(|fund| (fund.origin.refund_order(&mark), !fund.origin.is_payment()));
+        let charges = funds.iter().filter_map(|fund| fund.origin.charge());
+        let card_only = charges.filter_map(|charge| {
+            let source = voids::local_source(charge, ctx.store);
+            let reason = if ctx.live.recorded().is_charge_declined(&source) {
+                Refusal::NeverPaid
+            } else if returns_tip(cart, &source, ctx) {
+                Refusal::TipOnCard
+            } else {
+                return None;
+            };
+            Some((charge.source.clone(), reason))
+        });
+
         let mut plan = RefundPlan {
+            card_only: card_only.collect(),
             currency: totals.total.currency(),
             store: ctx.store,
             mark,
@@ -58,6 +76,16 @@ impl RefundPlan {
     /// Whether `method` is the fund's own refund method. All custom tenders share one.
     fn is_own(&self, fund: &Fund, method: &TenderKind) -> bool {
         fund.origin.refund_order(&self.mark) == method.properties().refund_order
+    }
+
+    /// Returns the reason why only its card can take a fund back, whatever a manager allows.
+    fn card_only(&self, fund: &Fund) -> Option<&Refusal> {
+        let charge = fund.origin.charge()?;
+        let found = self
+            .card_only
+            .iter()
+            .find(|(source, _)| *source == charge.source);
+        found.map(|(_, reason)| reason)
     }
 
     /// Subtracts refunds from the funds. Cash and its rounding are one refund.
@@ -99,6 +127,7 @@ impl RefundPlan {
             FundOrigin::NoReceipt { cash } if *method == TenderKind::Cash => cash,
             FundOrigin::NoReceipt { .. } => self.unreceipted_tenders.contains(method),
             FundOrigin::Cash | FundOrigin::BottleReturn => true,
+            FundOrigin::Card(_) if self.card_only(fund).is_some() => *method == TenderKind::Card,
             FundOrigin::Card(_) if failpoints::is("card-refunded-with-any-tender") => true,
             _ => self.allows_any_method || self.is_own(fund, method),
         }
@@ -168,6 +197,7 @@ impl RefundPlan {
                 tender: method.clone(),
                 left: self.money(max),
             },
+            _ if let Some(reason) = self.card_only(next) => reason.clone(),
             _ => Refusal::RefundFirst {
                 tender: next.origin.refund_kind(&self.mark),
                 left: self.money(next.minor),
@@ -215,6 +245,17 @@ impl RefundPlan {
             _ => None,
         })
     }
+}
+
+/// Whether the sale voids this charge's receipt, and so owes its tip too.
+fn returns_tip(cart: &Cart, charge: &CardTenderRef, ctx: &Context<'_>) -> bool {
+    let is_voided = cart
+        .voids
+        .as_ref()
+        .is_some_and(|void| void.receipt == charge.receipt);
+    is_voided
+        && voids::find_card_tender(charge, ctx)
+            .is_some_and(|(_, card)| card.tip().is_some_and(|tip| !tip.is_zero()))
 }
 
 /// Returns what rounding has withheld from the earlier cash refunds of the receipts that a sale returns, or a negative

@@ -6,18 +6,18 @@
 //! gift card loads, as long as the money has not been spent.
 //!
 //! Cards are refunded first, one at a time. The terminal that made a charge reverses it. If a different
-//! terminal is used or the reversal is declined, the card gets a refund instead. The sale stays open until
+//! terminal is used for an online payment, or the reversal is declined, the card gets a refund instead.
+//! The sale stays open until
 //! the last card is refunded, and like any return it can be suspended or refunded with another method.
 
 use std::collections::BTreeMap;
 
 use catalog::Permission;
 use model::{
-    Account, BusinessDay, CardCharge, CardEvent, CardOperation, CardPayment, CardTenderRef, Cart,
-    CartEvent, CartId, CartPhase, Event, LimitedResource, Line, LineTotal, OverrideReason,
-    PostVoid, Posting, PresentedCoupon, PrintedCoupon, Reason, Receipt, ReceiptCode, Refusal,
-    Register, ReturnBasis, ReturnFunding, ReturnOrigin, SaleEvent, SoldReceipt, StoreId, Tender,
-    truncate_text,
+    Account, BusinessDay, CardCharge, CardOperation, CardPayment, CardTenderRef, Cart, CartEvent,
+    CartId, CartPhase, Event, LimitedResource, Line, LineTotal, OverrideReason, PostVoid, Posting,
+    PresentedCoupon, PrintedCoupon, Reason, Receipt, ReceiptCode, Refusal, Register, ReturnBasis,
+    ReturnFunding, ReturnOrigin, SaleEvent, SoldReceipt, StoreId, Tender, truncate_text,
 };
 use money::Money;
 
@@ -120,19 +120,27 @@ impl Decider<'_> {
         };
 
         let terminal = self.terminal.ok_or(Refusal::NoTerminal)?;
-        let operation = if terminal == card.terminal {
-            CardOperation::Reverse {
+        // Only the terminal that has stored an offline payment can undo it without the acquirer.
+        let request = if terminal == card.terminal || card.approval.offline {
+            let operation = CardOperation::Reverse {
                 amount: card.approval.amount,
                 original: card.approval.transaction.clone(),
                 tender: None,
                 source: Some(of),
+            };
+            let mut request = self.card_request(cart.id, &card.terminal, operation);
+            if terminal != card.terminal {
+                request.route.clone_from(&card.route);
             }
+            request
         } else {
-            full_refund(Some(of), None, amount, card, terminal)
+            self.card_request(
+                cart.id,
+                terminal,
+                full_refund(Some(of), None, amount, card, terminal),
+            )
         };
-
-        let request = self.card_request(cart.id, terminal, operation);
-        Ok(vec![Event::Card(CardEvent::CardRequested { request })])
+        self.send_request(Vec::new(), request)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Tests of the end of a business day, of prices in a sale that is resumed later, and of return periods.
 
 use catalog::BookVersion;
+use model::{LaneAtClose, LaneDayStatus};
 use money::Rate;
 use testkit::assert_refused;
 use testkit::journals::DAY_MS;
@@ -169,4 +170,25 @@ fn closing_the_store_after_midnight_ends_the_previous_day() {
     lane.run("close day / close store");
     lane.now.unix_ms += 8 * HOUR_MS;
     check_day(&mut lane, "scan yogurt / cash", "2026-11-28");
+}
+
+#[test]
+fn earlier_days_are_not_closed_while_a_lane_is_missing() {
+    for (status, expected) in [
+        (LaneDayStatus::Missing, &["2026-11-30"][..]),
+        (LaneDayStatus::Open, &["2026-11-27", "2026-11-30"][..]),
+    ] {
+        let mut lane = Lane::after("in 103 7391 / scan yogurt / cash");
+        lane.now.unix_ms += 3 * DAY_MS;
+        lane.shared.lanes = vec![LaneAtClose {
+            number: 1,
+            name: "Front".to_owned(),
+            status,
+            totals: None,
+        }];
+
+        lane.run("scan yogurt / cash / close store 2026-11-30");
+        let closed = Vec::from_iter(lane.shared.closed.iter().map(ToString::to_string));
+        assert_eq!(closed, expected);
+    }
 }

@@ -18,9 +18,10 @@ fn void_second(lane: &Lane, posted_twice: &[u32]) -> Result<Vec<Event>, Refusal>
 #[test]
 fn reverses_shared_tenders_and_credits_the_rest() {
     // The book costs 10.70.
-    let cases: [(&str, &[u32], i64); 5] = [
+    let cases: [(&str, &[u32], i64); 6] = [
         ("with card / terminal approves", &[1], 0),
-        ("with card / terminal approves", &[], 1070),
+        ("with card / terminal approves", &[], 0),
+        ("with card 4 / terminal approves / cash", &[], 670),
         ("cash 4 / cash 20", &[1], 670),
         ("with card 4 / terminal approves / cash", &[1], 670),
         (
@@ -63,6 +64,19 @@ fn reverses_shared_tenders_and_credits_the_rest() {
             "{paid}"
         );
     }
+}
+
+#[test]
+fn a_lane_without_a_terminal_gives_credit_for_a_charge() {
+    let mut lane = Lane::after("in 103 7391 / scan book / with card / terminal approves");
+    lane.terminal = None;
+
+    let events = void_second(&lane, &[]).unwrap();
+    lane.append(events);
+    assert!(matches!(
+        lane.receipt().tenders[..],
+        [Tender::StoreCredit { .. }]
+    ));
 }
 
 #[test]

@@ -148,6 +148,35 @@ fn a_kit_of_9_00_is_taxed_as_5_40_of_food_and_3_60_of_beer() {
     assert_eq!(taxes("return 3-000001 1 / cash"), Vec::from_iter(refunded));
 }
 
+#[test]
+fn kits_that_are_returned_one_by_one_leave_no_sales_at_any_rate() {
+    for (price, count) in [(901, 3), (901, 7), (1003, 5)] {
+        let mut lane = lane_with(&[
+            ("meal", 500, &[]),
+            ("beer", 500, &[]),
+            ("menu", price, &[("meal", 1), ("beer", 1)]),
+        ]);
+        lane.item_mut("meal").tax = "local".into();
+
+        let sold = lane.complete_sale(&format!("scan menu x {count} / cash"));
+        let mut rows = sold.tax_rows().rates;
+        assert_eq!(rows.len(), 2);
+
+        for _ in 0..count {
+            let refund = lane.complete_sale("return 3-000001 1 x 1 / cash");
+            for (row, returned) in rows.iter_mut().zip(refund.tax_rows().rates) {
+                row.taxable += returned.taxable;
+                row.exempt += returned.exempt;
+                row.tax += returned.tax;
+            }
+        }
+
+        for row in rows {
+            assert_eq!([row.taxable, row.exempt, row.tax], [0; 3], "{row:?}");
+        }
+    }
+}
+
 /// Returns a lane where milk, whose lot L7 is recalled, and syrup are tracked by lot.
 fn lane_with_lots() -> Lane {
     let mut lane = lane_with(&[

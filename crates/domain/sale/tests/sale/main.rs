@@ -10,6 +10,7 @@ mod custom_amounts;
 mod day;
 mod drawers;
 mod duplicates;
+mod fallback;
 mod funding;
 mod imported;
 mod items;
