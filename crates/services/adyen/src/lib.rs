@@ -1,19 +1,23 @@
 //! Adyen's variant of nexo for terminals on a local network: HTTPS, with every message encrypted and signed.
 //!
-//! This crate contains only the transport and the protocol differences. The payment logic is in `devices`.
+//! This crate contains the transport, the protocol differences, the report and the webhook.
+//! The payment logic is in `devices`.
 //! Source: Adyen's public Terminal API documentation. See `node/docs/operations/terminals.md`.
 
 mod client;
 mod dialect;
 mod envelope;
+mod provider;
 mod report;
 mod simulator;
 #[cfg(test)]
 mod tests;
+mod webhook;
 
 pub use client::{AdyenConfig, AdyenTransport};
-pub use report::{is_report, read_report};
-pub use simulator::start_simulated_terminal;
+pub use provider::Adyen;
+pub use simulator::{SimulatedAccount, start_simulated_terminal};
+pub use webhook::{AdyenWebhook, WebhookKeys};
 
 const REQUEST: &str = "SaleToPOIRequest";
 const RESPONSE: &str = "SaleToPOIResponse";

@@ -23,37 +23,66 @@ pub fn start_simulated_terminal(
     name: &str,
     script: PaymentScript,
 ) -> io::Result<(Simulator, AdyenConfig)> {
-    let (tls, root_certificate) = generate_tls_config(name).map_err(io::Error::other)?;
-    let config = AdyenConfig {
-        key_identifier: "simulator".to_owned(),
-        key_version: 1,
-        passphrase: format!("{:032x}", u128::from_be_bytes(random_bytes()?)),
-        root_certificate,
-    };
-    let server = Server {
-        tls: Arc::new(tls),
-        key: SharedKey::derive(&config),
-        seen: Mutex::default(),
-    };
-    // Errors are ignored, because the client sees the failed connection.
-    let simulator = Simulator::start_with_transport(port, script, move |stream, handler| {
-        drop(server.serve(stream, handler))
-    })?;
-    Ok((simulator, config))
+    let account = SimulatedAccount::new()?;
+    Ok((account.start_terminal(port, name, script)?, account.config))
 }
 
-fn generate_tls_config(name: &str) -> Result<(ServerConfig, String), Box<dyn Error + Send + Sync>> {
-    let root_key = KeyPair::generate()?;
+/// The root certificate and the key that a merchant's terminals share.
+pub struct SimulatedAccount {
+    pub config: AdyenConfig,
+    root: rcgen::Certificate,
+    root_key: KeyPair,
+}
+
+impl SimulatedAccount {
+    pub fn new() -> io::Result<SimulatedAccount> {
+        let root_key = KeyPair::generate().map_err(io::Error::other)?;
+        let mut root = CertificateParams::default();
+        root.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        let root = root.self_signed(&root_key).map_err(io::Error::other)?;
+
+        let config = AdyenConfig {
+            key_identifier: "simulator".to_owned(),
+            key_version: 1,
+            passphrase: format!("{:032x}", u128::from_be_bytes(random_bytes()?)),
+            root_certificate: root.pem(),
+        };
+        Ok(SimulatedAccount {
+            config,
+            root,
+            root_key,
+        })
+    }
+
+    pub fn start_terminal(
+        &self,
+        port: u16,
+        name: &str,
+        script: PaymentScript,
+    ) -> io::Result<Simulator> {
+        let server = Server {
+            tls: Arc::new(generate_tls_config(self, name).map_err(io::Error::other)?),
+            key: SharedKey::derive(&self.config),
+            seen: Mutex::default(),
+        };
+        // Errors are ignored, because the client sees the failed connection.
+        Simulator::start_with_transport(port, script, move |stream, handler| {
+            drop(server.serve(stream, handler))
+        })
+    }
+}
+
+fn generate_tls_config(
+    account: &SimulatedAccount,
+    name: &str,
+) -> Result<ServerConfig, Box<dyn Error + Send + Sync>> {
     let key = KeyPair::generate()?;
-    let mut root = CertificateParams::default();
-    root.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    let root = root.self_signed(&root_key)?;
     let mut leaf = CertificateParams::default();
     leaf.distinguished_name.push(
         DnType::CommonName,
         format!("{name}.test.terminal.adyen.com"),
     );
-    let leaf = leaf.signed_by(&key, &root, &root_key)?;
+    let leaf = leaf.signed_by(&key, &account.root, &account.root_key)?;
     let tls = ServerConfig::builder_with_provider(Arc::new(
         rustls::crypto::aws_lc_rs::default_provider(),
     ))
@@ -63,7 +92,7 @@ fn generate_tls_config(name: &str) -> Result<(ServerConfig, String), Box<dyn Err
         vec![leaf.der().clone()],
         PrivateKeyDer::Pkcs8(key.serialize_der().into()),
     )?;
-    Ok((tls, root.pem()))
+    Ok(tls)
 }
 
 struct Server {

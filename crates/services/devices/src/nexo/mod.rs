@@ -6,15 +6,16 @@
 mod frame;
 mod message;
 mod operations;
+mod provider;
 mod response;
 mod simulator;
 mod terminal;
 
+pub use cards::TerminalPreferences;
 pub use operations::payment_id;
+pub use provider::{Nexo, NexoTerminal};
 pub use simulator::{
     AcquirerResult, Charge, PaymentBehavior, PaymentScript, ResponseLossScript, ReversalBehavior,
     Simulator,
 };
-pub use terminal::{
-    Terminal, TerminalError, TerminalPreferences, TerminalSettings, TerminalTransport,
-};
+pub use terminal::{Terminal, TerminalError, TerminalSettings, TerminalTransport};

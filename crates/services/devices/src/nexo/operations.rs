@@ -6,7 +6,7 @@
 use std::time::Instant;
 
 use i18n::terminal;
-use model::{CardOperation, CardRequest, CardResponse, CardTransaction};
+use model::{CardOperation, CardRequest, CardResponse, CardTransaction, DeclineCause};
 use money::Money;
 use serde_json::{Value, json};
 
@@ -18,6 +18,15 @@ use super::terminal::{Terminal, TerminalError};
 enum NoResponse {
     NeverReceived,
     InDoubt(String),
+}
+
+/// What to do with a request's messages.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Attempt {
+    Send,
+    /// Send them without asking for a card, because the customer has left.
+    SendOwed,
+    Query,
 }
 
 /// Returns the service id of a payment request, such as `0057QKXWMA` for request 57.
@@ -66,26 +75,35 @@ impl Terminal {
         time: &str,
         release: &str,
     ) -> CardResponse {
+        self.execute(request, time, release, Attempt::Send)
+    }
+
+    fn execute(
+        &self,
+        request: &CardRequest,
+        time: &str,
+        release: &str,
+        attempt: Attempt,
+    ) -> CardResponse {
+        let is_owed = attempt == Attempt::SendOwed;
         let terminal = self.charging_terminal(request);
         if let Err(error) = terminal.login(time, release) {
             let reason = error.localize(self.language());
-            return match request.operation {
-                // Nobody will ask for this reversal again, so report the outcome as unknown to trigger a retry.
-                CardOperation::Reject { .. }
-                | CardOperation::Reverse {
-                    tender: None,
-                    source: None,
-                    ..
-                } => CardResponse::Unknown { reason },
-                _ => CardResponse::Declined {
-                    reason,
-                    by_issuer: false,
-                },
+            let cause = match error {
+                TerminalError::Connection(_) => DeclineCause::Unreachable,
+                TerminalError::InvalidResponse(_) | TerminalError::Refused(_) => {
+                    DeclineCause::Other
+                }
+            };
+            return if is_owed || request.operation.is_unattended() {
+                CardResponse::Unknown { reason }
+            } else {
+                CardResponse::Declined { reason, cause }
             };
         }
 
-        match terminal.run(request, time, true) {
-            Err(NoResponse::NeverReceived) if request.operation.reversed().is_some() => {
+        match terminal.run(request, time, attempt) {
+            Err(NoResponse::NeverReceived) if is_owed || request.operation.reversed().is_some() => {
                 let reason = self.localize(terminal::NEVER_RECEIVED);
                 CardResponse::Unknown { reason }
             }
@@ -100,6 +118,33 @@ impl Terminal {
         request: &CardRequest,
         time: &str,
         release: &str,
+    ) -> CardResponse {
+        let resend = request.operation.reversed().map(|_| Attempt::Send);
+        self.recover(request, time, release, resend)
+    }
+
+    /// Like [`Terminal::recover_outcome`], for a request that is [owed](cards::DeliveryState::Owed).
+    pub fn complete_request(
+        &self,
+        request: &CardRequest,
+        time: &str,
+        release: &str,
+    ) -> CardResponse {
+        self.recover(request, time, release, Some(Attempt::SendOwed))
+    }
+
+    /// Like [`Terminal::recover_outcome`], but never sends anything again.
+    pub fn query_outcome(&self, request: &CardRequest, time: &str, release: &str) -> CardResponse {
+        self.recover(request, time, release, None)
+    }
+
+    /// `resend` says how to send a request that the terminal has never received.
+    fn recover(
+        &self,
+        request: &CardRequest,
+        time: &str,
+        release: &str,
+        resend: Option<Attempt>,
     ) -> CardResponse {
         if let Some(first) = &request.inherited {
             let remote = request
@@ -119,12 +164,15 @@ impl Terminal {
                 ..request.clone()
             };
             drop(remote.cancel_request(&request));
-            return remote.recover_outcome(&request, time, release);
+            return remote.recover(&request, time, release, resend);
         }
 
-        match self.charging_terminal(request).run(request, time, false) {
-            Err(NoResponse::NeverReceived) if request.operation.reversed().is_some() => {
-                self.execute_request(request, time, release)
+        match self
+            .charging_terminal(request)
+            .run(request, time, Attempt::Query)
+        {
+            Err(NoResponse::NeverReceived) if let Some(attempt) = resend => {
+                self.execute(request, time, release, attempt)
             }
             result => self.conclude(result),
         }
@@ -152,19 +200,20 @@ impl Terminal {
         result.unwrap_or_else(|missing| match missing {
             NoResponse::NeverReceived => CardResponse::Declined {
                 reason: self.localize(terminal::NEVER_RECEIVED),
-                by_issuer: false,
+                cause: DeclineCause::Other,
             },
             NoResponse::InDoubt(reason) => CardResponse::Unknown { reason },
         })
     }
 
-    /// Sends the request's messages if `is_new`, and otherwise queries their outcome.
+    /// Sends the request's messages, or queries their outcome.
     fn run(
         &self,
         request: &CardRequest,
         time: &str,
-        is_new: bool,
+        attempt: Attempt,
     ) -> Result<CardResponse, NoResponse> {
+        let is_new = attempt != Attempt::Query;
         let language = self.language();
         let pay = |body: Value, total: Money| {
             let response = self.transact("Payment", payment_id(request), is_new.then_some(body))?;
@@ -225,7 +274,9 @@ impl Terminal {
                     "ReversedAmount": decimal(total),
                     "SaleData": sale,
                 }))?;
-                if error_condition(&response) != "UnavailableService" {
+                if error_condition(&response) != "UnavailableService"
+                    || attempt == Attempt::SendOwed
+                {
                     return Ok(reversal_outcome(&response, total, original, language));
                 }
 

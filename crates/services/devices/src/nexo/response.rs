@@ -2,7 +2,7 @@
 
 use catalog::Language;
 use i18n::terminal;
-use model::{CardApproval, CardResponse, CardTransaction};
+use model::{CardApproval, CardResponse, CardTransaction, DeclineCause};
 use money::{Currency, Money};
 use serde_json::Value;
 
@@ -102,8 +102,12 @@ fn failure_outcome(body: &Value, language: Language) -> CardResponse {
         CardResponse::Unknown { reason }
     } else {
         let card_faults = ["Refusal", "InvalidCard", "PaymentRestriction", "WrongPIN"];
-        let by_issuer = card_faults.contains(&error_condition(body));
-        CardResponse::Declined { reason, by_issuer }
+        let cause = if card_faults.contains(&error_condition(body)) {
+            DeclineCause::Issuer
+        } else {
+            DeclineCause::Other
+        };
+        CardResponse::Declined { reason, cause }
     }
 }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
+use cards::TerminalPreferences;
 use catalog::Language;
 use i18n::{Text, terminal};
 use parking_lot::Mutex;
@@ -18,6 +19,9 @@ use super::response::check_success;
 
 /// The service id of the requests that move no money. Card requests are numbered from 1.
 const UNNUMBERED: &str = "0000000000";
+
+/// A login waits for no customer, so a terminal that hangs is noticed before the payment starts.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The port that HTTPS terminals listen on.
 const TLS_PORT: u16 = 8443;
@@ -44,15 +48,6 @@ pub struct TerminalSettings {
     pub recovery_timeout: Duration,
     /// The interval between polls for the outcome of a payment whose response was lost.
     pub poll_interval: Duration,
-}
-
-/// The store's preferences for its terminals.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct TerminalPreferences {
-    /// The language of the terminal's messages to staff.
-    pub language: Language,
-    /// Whether the terminal prompts the customer for a tip if the request does not include one.
-    pub prompt_for_tip: bool,
 }
 
 #[derive(Debug)]
@@ -311,7 +306,10 @@ impl Terminal {
                 "CertificationCode": "0",
             },
         });
-        check_success(&self.exchange("Login", UNNUMBERED, body)?, self.language())
+
+        let mut quick = self.clone();
+        quick.settings.response_timeout = self.settings.response_timeout.min(LOGIN_TIMEOUT);
+        check_success(&quick.exchange("Login", UNNUMBERED, body)?, self.language())
     }
 
     /// Checks that the terminal responds and reports that it can reach an acquirer.

@@ -209,6 +209,55 @@ fn a_refund_refers_to_its_payment_and_is_made_once() {
     );
 }
 
+#[test]
+fn a_reversal_on_hold_is_not_sent() {
+    let simulator = start_simulator(PaymentBehavior::Approve);
+    let terminal = terminal(&simulator);
+    let paid = approved(execute(&terminal, &payment(1)));
+    let deferred = reversal(2, &paid.transaction);
+
+    let response = terminal.query_outcome(&deferred, TIME, "0.1.0");
+    assert!(matches!(response, CardResponse::Declined { .. }));
+    assert!(!simulator.charges()[0].reversed);
+
+    approved(terminal.complete_request(&deferred, TIME, "0.1.0"));
+    assert!(simulator.charges()[0].reversed);
+}
+
+#[test]
+fn an_owed_refund_outlasts_an_outage_and_never_asks_for_a_card() {
+    for reversals in [ReversalBehavior::Accept, ReversalBehavior::AskForCard] {
+        for was_sent in [false, true] {
+            let simulator = start_simulator(PaymentBehavior::Approve);
+            let terminal = terminal(&simulator);
+            let original = approved(execute(&terminal, &payment(1))).transaction;
+            let refund = card_request(2, card_refund(200, &original));
+
+            simulator.set_reversals(reversals);
+            if was_sent {
+                approved(execute(&terminal, &refund));
+            }
+
+            simulator.set_offline(true);
+            let impatient = Terminal::new(settings(&simulator, Duration::ZERO));
+            let response = impatient.complete_request(&refund, TIME, "0.1.0");
+            assert!(matches!(response, CardResponse::Unknown { .. }));
+            simulator.set_offline(false);
+
+            let is_made = was_sent || reversals == ReversalBehavior::Accept;
+            for _ in 0..2 {
+                let response = terminal.complete_request(&refund, TIME, "0.1.0");
+                let outcome = describe(response);
+                assert!(
+                    outcome.starts_with(if is_made { "2.00" } else { "declined" }),
+                    "{outcome}"
+                );
+                assert_eq!(simulator.charges().len(), 1 + usize::from(is_made));
+            }
+        }
+    }
+}
+
 /// A terminal that gives the same response to every payment and reversal, or an unreadable one.
 #[derive(Debug)]
 struct Canned(Option<Value>);

@@ -1,4 +1,4 @@
-//! Adyen's standard webhooks, of which only `AUTHORISATION` matters here.
+//! Adyen's standard webhooks, of which only those that decide whether a payment is paid matter here.
 //!
 //! Source: <https://docs.adyen.com/development-resources/webhooks/verify-hmac-signatures/>. The signature does not
 //! cover `reason`, which is therefore only displayed.
@@ -10,27 +10,26 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use model::{CardOutcome, CardResult};
 use money::Money;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 const AUTHORISATION: &str = "AUTHORISATION";
 const KEY_BYTES_MIN: usize = 16;
 
 /// A standard webhook in Adyen's JSON format. Other fields are ignored.
-#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct AdyenWebhook {
     live: String,
     notification_items: Vec<AdyenItem>,
 }
 
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize)]
 struct AdyenItem {
     #[serde(rename = "NotificationRequestItem")]
     event: AdyenEvent,
 }
 
-#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct AdyenEvent {
     additional_data: AdyenSignature,
@@ -47,13 +46,13 @@ struct AdyenEvent {
     success: String,
 }
 
-#[derive(Default, Serialize, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct AdyenSignature {
     hmac_signature: String,
 }
 
-#[derive(Serialize, Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize)]
 struct AdyenAmount {
     currency: String,
     value: i64,
@@ -88,6 +87,11 @@ impl AdyenEvent {
             (AUTHORISATION, "false") => CardOutcome::Declined {
                 reason: self.reason.unwrap_or_else(|| "Refused".to_owned()),
             },
+            ("CANCELLATION" | "TECHNICAL_CANCEL" | "EXPIRE" | "CAPTURE_FAILED", "true") => {
+                CardOutcome::Withdrawn {
+                    reason: self.event_code,
+                }
+            }
             _ => return None,
         };
         let reference = self.merchant_reference;
@@ -116,8 +120,12 @@ impl FromStr for WebhookKeys {
 }
 
 impl WebhookKeys {
+    pub fn into_verifier(self) -> cards::WebhookVerifier {
+        std::sync::Arc::new(move |body| self.verify(serde_json::from_value(body).ok()?))
+    }
+
     /// Returns the results in a webhook, or `None` unless it has events and all are signed with one of the keys.
-    pub fn verify(&self, webhook: AdyenWebhook) -> Option<Vec<CardResult>> {
+    fn verify(&self, webhook: AdyenWebhook) -> Option<Vec<CardResult>> {
         let is_signed = |item: &AdyenItem| {
             let text = item.event.signed_text();
             let signature = STANDARD.decode(&item.event.additional_data.hmac_signature);
