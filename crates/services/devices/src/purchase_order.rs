@@ -5,14 +5,10 @@ use i18n::printout;
 use model::{BusinessDay, PurchaseOrder, PurchaseOrderLine, format_milli};
 use money::{Money, Quantity};
 
-use crate::canvas::{BarMark, Canvas, Face, Paper, columns_of, split_at_column};
-use crate::pdf;
+use crate::canvas::{Face, Paper};
+use crate::pages::{Columns, Pages};
 
-const MARGIN_DOTS: u32 = 130;
-const COLUMN_DOTS: u32 = 14;
-const ROW_DOTS: u32 = 36;
-/// The widths of the table's columns in characters, and whether each is aligned on the right.
-const COLUMNS: [(usize, bool); 6] = [
+const COLUMNS: Columns = [
     (15, false),
     (36, false),
     (11, true),
@@ -20,61 +16,6 @@ const COLUMNS: [(usize, bool); 6] = [
     (10, true),
     (12, true),
 ];
-
-/// Writes rows from the top of the page, and starts another page when one is full.
-struct Pages {
-    done: Vec<Canvas>,
-    page: Canvas,
-    baseline: u32,
-    bottom: u32,
-}
-
-impl Pages {
-    fn row(&mut self, face: Face, text: &str) {
-        self.baseline += ROW_DOTS;
-        self.page
-            .text((MARGIN_DOTS, self.baseline), COLUMN_DOTS, face, text);
-    }
-
-    fn rule(&mut self) {
-        let columns: usize = COLUMNS.iter().map(|(width, _)| width + 1).sum();
-        let width = (columns as u32 - 1) * COLUMN_DOTS;
-        self.page.bars.push(BarMark {
-            left: MARGIN_DOTS,
-            top: self.baseline + 12,
-            width,
-            height: 2,
-        });
-        self.baseline += 10;
-    }
-
-    /// Adds a row of the table. A cell that is too long continues below, so that no digit is lost.
-    fn cells(&mut self, face: Face, mut cells: [&str; 6]) {
-        while cells.iter().any(|cell| !cell.is_empty()) {
-            let mut row = String::new();
-            for (cell, (width, is_right)) in cells.iter_mut().zip(COLUMNS) {
-                let (shown, rest) = split_at_column(cell, width);
-                let padding = " ".repeat(width - columns_of(shown));
-                row += &if is_right {
-                    format!("{padding}{shown} ")
-                } else {
-                    format!("{shown}{padding} ")
-                };
-                *cell = rest;
-            }
-            self.row(face, row.trim_end());
-        }
-    }
-
-    fn break_if_full(&mut self) -> bool {
-        let is_full = self.baseline + 3 * ROW_DOTS > self.bottom;
-        if is_full {
-            self.done.push(std::mem::take(&mut self.page));
-            self.baseline = MARGIN_DOTS;
-        }
-        is_full
-    }
-}
 
 /// Returns the title of an order, which is also the subject of its email.
 pub fn purchase_order_title(order: &PurchaseOrder, settings: &Settings) -> String {
@@ -89,19 +30,8 @@ pub fn purchase_order_pdf(order: &PurchaseOrder, day: BusinessDay, settings: &Se
     let locale = settings.locale();
     let paper = Paper::of(settings.country);
     let title = purchase_order_title(order, settings);
-    let mut pages = Pages {
-        done: Vec::new(),
-        page: Canvas::default(),
-        baseline: MARGIN_DOTS + 2 * ROW_DOTS,
-        bottom: paper.size().1 as u32 - MARGIN_DOTS,
-    };
+    let mut pages = Pages::new(&title, paper, COLUMNS);
 
-    pages.page.text(
-        (MARGIN_DOTS, MARGIN_DOTS + ROW_DOTS),
-        2 * COLUMN_DOTS,
-        Face::SansBold,
-        &title,
-    );
     pages.row(Face::Sans, &locale.format_date(day));
     pages.row(
         Face::SansBold,
@@ -118,7 +48,7 @@ pub fn purchase_order_pdf(order: &PurchaseOrder, day: BusinessDay, settings: &Se
         );
     }
 
-    pages.baseline += ROW_DOTS;
+    pages.skip_row();
     pages.row(
         Face::SansBold,
         &printout::OrderDeliverTo {
@@ -129,7 +59,7 @@ pub fn purchase_order_pdf(order: &PurchaseOrder, day: BusinessDay, settings: &Se
     for line in settings.receipt_header() {
         pages.row(Face::Sans, &line.to_string());
     }
-    pages.baseline += ROW_DOTS;
+    pages.skip_row();
 
     let headings = [
         printout::ORDER_CODE,
@@ -182,8 +112,7 @@ pub fn purchase_order_pdf(order: &PurchaseOrder, day: BusinessDay, settings: &Se
         pages.cells(Face::FixedBold, ["", &label, "", "", "", &total]);
     }
 
-    pages.done.push(pages.page);
-    pdf::render_canvases(&pages.done, paper.size(), &title)
+    pages.into_pdf()
 }
 
 /// Returns a cost with two decimal places, or with four if it needs them.

@@ -1,5 +1,6 @@
 //! Tests of device protocols and printed documents.
 
+mod invoices;
 mod labels;
 mod nexo;
 mod payments;
