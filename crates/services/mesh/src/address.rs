@@ -1,9 +1,9 @@
 //! Parses lane addresses and keeps the address book used for dialing. This module does no I/O.
 //!
-//! Invariant: the address book holds at most `PEERS_MAX` peers with `ADDRESSES_MAX` addresses each, and an
-//! untested address never evicts an address that has worked.
+//! Invariant: the address book holds at most `PEERS_MAX` peers with `ADDRESSES_MAX` addresses each, an
+//! untested address never evicts an address that has worked, and a non-member never evicts a member.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use itertools::Itertools;
@@ -135,11 +135,22 @@ struct Entry {
 #[derive(Default)]
 pub(crate) struct AddressBook {
     peers: BTreeMap<PeerId, Vec<Entry>>,
+    members: BTreeSet<PeerId>,
     /// A logical clock that increases with every update to the address book.
     count: u64,
 }
 
 impl AddressBook {
+    pub fn set_members(&mut self, members: BTreeSet<PeerId>) {
+        self.members = members;
+    }
+
+    /// Whether any member is said to have this IP address. Anyone on the network can say so.
+    pub fn has_member_at(&self, ip: IpAddr) -> bool {
+        let entries = self.members.iter().filter_map(|peer| self.peers.get(peer));
+        entries.flatten().any(|entry| entry.endpoint.ip == ip)
+    }
+
     /// Adds an untested address. Addresses that have worked are dialed first, followed by untested addresses
     /// from newest to oldest.
     pub fn add(&mut self, peer: PeerId, endpoint: Endpoint) {
@@ -196,7 +207,8 @@ impl AddressBook {
                 .map(|best| (best.last_success, best.last_seen))
         };
         let others = self.peers.iter().filter(|(peer, _)| **peer != newest);
-        let least = others.min_by_key(|(_, entries)| usefulness(entries));
+        let least =
+            others.min_by_key(|(peer, entries)| (self.members.contains(peer), usefulness(entries)));
         if let Some((&peer, _)) = least {
             self.peers.remove(&peer);
         }
@@ -211,6 +223,20 @@ mod tests {
 
     fn endpoint(text: &str) -> Endpoint {
         Endpoint::parse(text).expect(text)
+    }
+
+    #[test]
+    fn strangers_never_evict_a_member() {
+        let member = PeerId::random();
+        let own = endpoint("/ip4/10.0.0.2/tcp/1");
+        let mut book = AddressBook::default();
+        book.set_members([member].into());
+        book.add(member, own);
+
+        for _ in 0..2 * PEERS_MAX {
+            book.record_success(PeerId::random(), endpoint("/ip4/10.0.0.66/tcp/1"));
+        }
+        assert_eq!(book.endpoints(&member), [own]);
     }
 
     #[test]

@@ -45,6 +45,7 @@ use providers::StreamClass;
 use tokio::sync::oneshot;
 
 use crate::address::TransportKind;
+use crate::driver::SharedStateHandle;
 use crate::frame::{LastActivity, SharedStream};
 
 /// The maximum number of concurrent guest connections. See [`Gate::make_room_for_guest`].
@@ -53,16 +54,20 @@ const GUESTS_MAX: usize = 8;
 const STREAMS_PER_GUEST_MAX: usize = 2;
 /// A guest's connection is closed after this long, even if it is in use.
 const GUEST_TIME_MAX: Duration = Duration::from_secs(30);
+/// The maximum number of connections to non-members that this lane dialed. A new one replaces the oldest.
+const HOSTS_MAX: usize = 16;
+/// A non-member that has more streams in negotiation loses its connection, because each one can buffer data.
+const NEGOTIATIONS_PER_NON_MEMBER_MAX: usize = 32;
 /// The maximum number of connections per member. Simultaneous dialing creates two, and the rest is headroom
 /// for dead connections that have not been detected yet.
 const CONNECTIONS_PER_MEMBER_MAX: usize = 8;
 /// The maximum number of open streams on one member connection.
 const STREAMS_PER_MEMBER_MAX: usize = 64;
-/// The maximum number of concurrent incoming handshakes.
+/// The maximum number of concurrent incoming handshakes for each [`Standing`] and transport. The transports are
+/// separate because the source address of a QUIC handshake can be forged.
 const HANDSHAKES_MAX: usize = 128;
-/// The maximum number of concurrent handshakes from one IP address. This stops an attacker from locking lanes
-/// out with handshakes that never finish. The limit is generous because lanes on the same machine share an
-/// address.
+/// The maximum number of concurrent handshakes from one IP address on one transport. The limit is generous
+/// because lanes on the same machine share an address.
 const HANDSHAKES_PER_ADDRESS_MAX: usize = 32;
 /// The maximum number of queued streams per connection and direction. Further streams are dropped.
 const WAITING_STREAMS_MAX: usize = 64;
@@ -128,6 +133,24 @@ impl Access {
             Access::Guest => STREAMS_PER_GUEST_MAX,
         }
     }
+}
+
+/// How likely an address is to be a member's. Each standing has its own handshake slots, so strangers with many
+/// addresses cannot keep members from reconnecting.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    /// A member's latest connection had this address.
+    Proven,
+    /// The address book lists the address for a member.
+    Listed,
+    Unknown,
+}
+
+/// An incoming connection that is not yet authenticated.
+struct Handshake {
+    from: Option<IpAddr>,
+    standing: Standing,
+    transport: TransportKind,
 }
 
 /// Why a stream could not be opened.
@@ -204,19 +227,23 @@ pub(crate) struct Gate {
     local: PeerId,
     policy: Policy,
     connections: BTreeMap<ConnectionId, Connection>,
-    /// Incoming connections that are not yet authenticated, with their source addresses.
-    handshakes: BTreeMap<ConnectionId, Option<IpAddr>>,
+    handshakes: BTreeMap<ConnectionId, Handshake>,
+    /// The address of each member's latest connection.
+    member_ips: BTreeMap<PeerId, IpAddr>,
+    view: SharedStateHandle,
     /// Events waiting for the swarm to poll them.
     events: VecDeque<ToSwarm<IncomingStream, ToHandler>>,
 }
 
 impl Gate {
-    pub fn new(local: PeerId) -> Gate {
+    pub fn new(local: PeerId, view: SharedStateHandle) -> Gate {
         Gate {
             local,
             policy: Policy::default(),
             connections: BTreeMap::new(),
             handshakes: BTreeMap::new(),
+            member_ips: BTreeMap::new(),
+            view,
             events: VecDeque::new(),
         }
     }
@@ -228,6 +255,9 @@ impl Gate {
     /// Replaces the policy and immediately disconnects peers that lose access.
     pub fn set_policy(&mut self, policy: Policy) {
         self.policy = policy;
+        self.member_ips
+            .retain(|peer, _| self.policy.members.contains(peer));
+
         let mut lost = Vec::new();
         for (id, connection) in &mut self.connections {
             let is_member = self.policy.members.contains(&connection.peer);
@@ -236,6 +266,8 @@ impl Gate {
                 Access::Member if is_member => {}
                 _ if is_member => {
                     connection.access = Access::Member;
+                    self.member_ips
+                        .extend(connection.remote_ip.map(|ip| (connection.peer, ip)));
                     let notice = ToHandler::Access(Access::Member);
                     self.events.push_back(notify(connection.peer, *id, notice));
                 }
@@ -410,6 +442,28 @@ impl Gate {
         }
     }
 
+    fn make_room_for_host(&mut self) {
+        let hosts = self.live_connections();
+        let hosts = hosts
+            .filter(|live| live.access == Access::Host)
+            .collect_vec();
+        if hosts.len() >= HOSTS_MAX
+            && let Some(oldest) = hosts.iter().min_by_key(|live| (live.since, live.id))
+        {
+            self.close(oldest.id, "another host needs the room");
+        }
+    }
+
+    fn standing(&self, ip: IpAddr) -> Standing {
+        if self.member_ips.values().contains(&ip) {
+            Standing::Proven
+        } else if self.view.lock().book.has_member_at(ip) {
+            Standing::Listed
+        } else {
+            Standing::Unknown
+        }
+    }
+
     fn admit(&self, peer: PeerId, dialed_by_us: bool) -> Result<Handler, ConnectionDenied> {
         let access = self.access_for(&peer, dialed_by_us).ok_or_else(refused)?;
         Ok(Handler {
@@ -417,6 +471,8 @@ impl Gate {
             keep_alive: false,
             requests: VecDeque::new(),
             outbox: VecDeque::new(),
+            negotiations: Arc::default(),
+            has_reported_flood: false,
         })
     }
 
@@ -445,6 +501,9 @@ impl Gate {
             is_closing: false,
             streams: Vec::new(),
         };
+        if let (Access::Member, Some(ip)) = (access, connection.remote_ip) {
+            self.member_ips.insert(peer, ip);
+        }
         self.connections.insert(id, connection);
         self.choose_keep_alive(peer);
     }
@@ -514,13 +573,27 @@ impl NetworkBehaviour for Gate {
         remote: &Multiaddr,
     ) -> Result<(), ConnectionDenied> {
         let from = ip_of(remote);
-        let from_same_ip = self.handshakes.values().filter(|other| **other == from);
-        if self.handshakes.len() >= HANDSHAKES_MAX
+        let new = Handshake {
+            from,
+            standing: from.map_or(Standing::Unknown, |ip| self.standing(ip)),
+            transport: TransportKind::from_address(remote),
+        };
+
+        let others = self
+            .handshakes
+            .values()
+            .filter(|other| other.transport == new.transport);
+        let with_same_standing = others
+            .clone()
+            .filter(|other| other.standing == new.standing);
+        let from_same_ip = others.filter(|other| other.from == new.from);
+        if with_same_standing.count() >= HANDSHAKES_MAX
             || from_same_ip.count() >= HANDSHAKES_PER_ADDRESS_MAX
         {
             return Err(refused());
         }
-        self.handshakes.insert(id, from);
+
+        self.handshakes.insert(id, new);
         Ok(())
     }
 
@@ -546,6 +619,9 @@ impl NetworkBehaviour for Gate {
         _role: Role,
         _port: PortUse,
     ) -> Result<Handler, ConnectionDenied> {
+        if !self.policy.members.contains(&peer) {
+            self.make_room_for_host();
+        }
         self.admit(peer, true)
     }
 
@@ -571,6 +647,7 @@ impl NetworkBehaviour for Gate {
         match event {
             FromHandler::Arrived(class, stream) => self.on_inbound_stream(id, class, stream),
             FromHandler::Opened(request, stream) => self.on_outbound_stream(id, request, stream),
+            FromHandler::Flooded => self.close(id, "its peer opened too many streams"),
         }
     }
 
@@ -593,6 +670,8 @@ pub(crate) enum ToHandler {
 pub(crate) enum FromHandler {
     Arrived(StreamClass, Stream),
     Opened(OpenRequest, Stream),
+    /// A non-member has exceeded [`NEGOTIATIONS_PER_NON_MEMBER_MAX`].
+    Flooded,
 }
 
 /// The gate's handler for one connection.
@@ -601,6 +680,10 @@ pub(crate) struct Handler {
     keep_alive: bool,
     requests: VecDeque<OpenRequest>,
     outbox: VecDeque<FromHandler>,
+    /// Each incoming stream holds a clone while it is negotiated. libp2p does not report failed negotiations, so
+    /// this is the only way to count them.
+    negotiations: Arc<()>,
+    has_reported_flood: bool,
 }
 
 impl ConnectionHandler for Handler {
@@ -608,12 +691,13 @@ impl ConnectionHandler for Handler {
     type ToBehaviour = FromHandler;
     type InboundProtocol = ClassUpgrade;
     type OutboundProtocol = ClassUpgrade;
-    type InboundOpenInfo = ();
+    type InboundOpenInfo = Arc<()>;
     type OutboundOpenInfo = OpenRequest;
 
-    fn listen_protocol(&self) -> SubstreamProtocol<ClassUpgrade> {
+    fn listen_protocol(&self) -> SubstreamProtocol<ClassUpgrade, Arc<()>> {
         let classes = ClassUpgrade(self.access.inbound_classes().to_vec());
-        SubstreamProtocol::new(classes, ()).with_timeout(NEGOTIATION_TIME_MAX)
+        SubstreamProtocol::new(classes, Arc::clone(&self.negotiations))
+            .with_timeout(NEGOTIATION_TIME_MAX)
     }
 
     fn connection_keep_alive(&self) -> bool {
@@ -624,6 +708,15 @@ impl ConnectionHandler for Handler {
         &mut self,
         _context: &mut Context<'_>,
     ) -> Poll<ConnectionHandlerEvent<ClassUpgrade, OpenRequest, FromHandler>> {
+        let negotiations = Arc::strong_count(&self.negotiations) - 1;
+        if self.access != Access::Member
+            && negotiations > NEGOTIATIONS_PER_NON_MEMBER_MAX
+            && !self.has_reported_flood
+        {
+            self.has_reported_flood = true;
+            self.outbox.push_back(FromHandler::Flooded);
+        }
+
         // No waker is needed, because the connection polls again after every call that can add to either
         // queue.
         if let Some(event) = self.outbox.pop_front() {
@@ -651,7 +744,7 @@ impl ConnectionHandler for Handler {
 
     fn on_connection_event(
         &mut self,
-        event: ConnectionEvent<'_, ClassUpgrade, ClassUpgrade, (), OpenRequest>,
+        event: ConnectionEvent<'_, ClassUpgrade, ClassUpgrade, Arc<()>, OpenRequest>,
     ) {
         match event {
             ConnectionEvent::FullyNegotiatedInbound(FullyNegotiatedInbound {
@@ -741,7 +834,7 @@ mod tests {
     #[test]
     fn a_stranger_cannot_keep_other_guests_out() {
         for addresses in [1, 2 * GUESTS_MAX] {
-            let mut gate = Gate::new(PeerId::random());
+            let mut gate = Gate::new(PeerId::random(), Arc::default());
             gate.policy.joining = true;
             let mut next = 0;
             let mut connect = |host: usize| {
@@ -773,7 +866,7 @@ mod tests {
 
     #[test]
     fn one_address_cannot_use_all_handshake_slots() {
-        let mut gate = Gate::new(PeerId::random());
+        let mut gate = Gate::new(PeerId::random(), Arc::default());
         let local: Multiaddr = "/ip4/10.0.0.1/tcp/4001".parse().expect("an address");
         let mut next = 0;
         let mut begin = |from: &str| {
@@ -793,6 +886,94 @@ mod tests {
         for n in 0..HANDSHAKES_MAX {
             begin(&format!("/ip4/10.0.1.{n}/tcp/5000"));
         }
-        assert_eq!(gate.handshakes.len(), HANDSHAKES_MAX);
+        assert_eq!(gate.handshakes.len(), HANDSHAKES_MAX + 1);
+    }
+
+    fn tcp(ip: &str) -> Multiaddr {
+        format!("/ip4/{ip}/tcp/1").parse().expect("an address")
+    }
+
+    fn dial(gate: &mut Gate, id: usize, peer: PeerId, address: Multiaddr) {
+        let id = ConnectionId::new_unchecked(id);
+        let (role, port_use) = (Role::Dialer, PortUse::New);
+        let handler =
+            gate.handle_established_outbound_connection(id, peer, &address, role, port_use);
+        assert!(handler.is_ok());
+
+        let endpoint = ConnectedPoint::Dialer {
+            address,
+            role_override: role,
+            port_use,
+        };
+        gate.on_established(peer, id, &endpoint);
+    }
+
+    #[test]
+    fn strangers_with_many_addresses_leave_handshake_slots_for_members() {
+        let member = PeerId::random();
+        let view = SharedStateHandle::default();
+        view.lock().book.set_members([member].into());
+        let list = |ip: &str| {
+            let endpoint = crate::address::Endpoint::from_address(&tcp(ip));
+            view.lock().book.add(member, endpoint.expect("an endpoint"));
+        };
+
+        let mut gate = Gate::new(PeerId::random(), view.clone());
+        gate.policy.members.insert(member);
+        dial(&mut gate, 0, member, tcp("10.0.0.2"));
+        let mut next = 0;
+        let mut begin = |remote: Multiaddr| {
+            next += 1;
+            let id = ConnectionId::new_unchecked(next);
+            gate.handle_pending_inbound_connection(id, &remote, &remote)
+                .is_ok()
+        };
+
+        for host in 0..2 * HANDSHAKES_MAX {
+            begin(tcp(&format!("10.0.1.{host}")));
+        }
+        assert!(!begin(tcp("10.0.0.3")));
+        list("10.0.0.3");
+        assert!(begin(tcp("10.0.0.3")));
+
+        // The strangers also announce their addresses as the member's, and forge its address on QUIC.
+        for host in 0..2 * HANDSHAKES_MAX {
+            list(&format!("10.0.2.{host}"));
+            begin(tcp(&format!("10.0.2.{host}")));
+            begin("/ip4/10.0.0.2/udp/1/quic-v1".parse().expect("an address"));
+        }
+        assert!(begin(tcp("10.0.0.2")));
+    }
+
+    #[test]
+    fn only_a_non_member_is_cut_off_for_stalled_streams() {
+        let mut context = Context::from_waker(std::task::Waker::noop());
+        for access in [Access::Member, Access::Guest, Access::Host] {
+            let gate = Gate::new(PeerId::random(), Arc::default());
+            let mut handler = gate.admit(PeerId::random(), true).expect("a host");
+            handler.access = access;
+
+            let mut stalled = Vec::new();
+            for _ in 0..=NEGOTIATIONS_PER_NON_MEMBER_MAX {
+                assert!(handler.poll(&mut context).is_pending());
+                stalled.push(handler.listen_protocol());
+            }
+            let is_reported = handler.poll(&mut context).is_ready();
+            assert_eq!(is_reported, access != Access::Member, "{access:?}");
+        }
+    }
+
+    #[test]
+    fn connections_to_announced_strangers_are_limited() {
+        let member = PeerId::random();
+        let mut gate = Gate::new(PeerId::random(), Arc::default());
+        gate.policy.members.insert(member);
+        dial(&mut gate, 0, member, tcp("10.0.0.2"));
+
+        for id in 1..100 {
+            dial(&mut gate, id, PeerId::random(), tcp("10.0.0.66"));
+        }
+        assert_eq!(gate.live_connections().count(), HOSTS_MAX + 1);
+        assert!(gate.is_connected(&member));
     }
 }

@@ -11,7 +11,8 @@
 //! Lanes on one machine can then find each other even when the network is unplugged.
 //!
 //! The mDNS daemon does not recover when an interface goes down and comes back up. It is therefore restarted
-//! when the interfaces change or when it does not receive its own announcement.
+//! when the interfaces change or when it does not receive its own announcement. Its cache has no limit, so it is
+//! also restarted when a flood of records has filled that.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -43,6 +44,12 @@ const QUERY_INTERVAL: Duration = Duration::from_secs(30);
 const ECHO_TIME_MAX: Duration = Duration::from_secs(5);
 /// How often a failing daemon is restarted.
 const RESTART_INTERVAL: Duration = Duration::from_secs(30);
+/// The maximum number of records in the daemon's cache. A lane accounts for about ten.
+const RECORDS_MAX: i64 = 10_000;
+/// The maximum number of the daemon's timers. Even a repeated record adds some.
+const TIMERS_MAX: i64 = 2_000_000;
+/// How long the daemon may take to report the size of its cache.
+const METRICS_TIME_MAX: Duration = Duration::from_secs(1);
 /// How long a stopping daemon may take to send its mDNS goodbye packet.
 const GOODBYE_TIME_MAX: Duration = Duration::from_secs(1);
 
@@ -156,6 +163,25 @@ impl Daemon {
         !self.echoed && matches!(self.announced, Some((_, since)) if now - since > ECHO_TIME_MAX)
     }
 
+    async fn is_cache_full(&self) -> bool {
+        let Ok(request) = self.handle.get_metrics() else {
+            return false;
+        };
+        let Ok(Ok(metrics)) = tokio::time::timeout(METRICS_TIME_MAX, request.recv_async()).await
+        else {
+            return false;
+        };
+
+        let caches = metrics
+            .iter()
+            .filter(|(name, _)| name.starts_with("cached-"));
+        let records: i64 = caches.map(|(_, count)| count).sum();
+        records > RECORDS_MAX
+            || metrics
+                .get("timer")
+                .is_some_and(|timers| *timers > TIMERS_MAX)
+    }
+
     /// Stops the daemon's thread. If `goodbye` is true, first tells the other lanes that this lane is
     /// leaving.
     async fn stop(self, goodbye: bool) {
@@ -204,7 +230,11 @@ impl Watcher {
             match self.select(&mut ticks).await {
                 Event::HandleDropped => break,
                 Event::Tick => {
-                    if self.needs_restart() {
+                    let is_flooded = match &self.daemon {
+                        Some(daemon) => daemon.is_cache_full().await,
+                        None => false,
+                    };
+                    if self.needs_restart() || is_flooded {
                         self.restart().await;
                     }
                 }

@@ -74,9 +74,9 @@ impl Mesh {
         config: MeshConfig,
     ) -> BoxFuture<'static, Result<Arc<Mesh>, MeshError>> {
         Box::pin(async move {
-            let (swarm, config) = bind_swarm(&key, &config).await?;
-
             let view = SharedStateHandle::default();
+            let (swarm, config) = bind_swarm(&key, &config, &view).await?;
+
             let (command_sender, commands) = mpsc::channel(COMMANDS_MAX);
             let (policy_sender, policy) = watch::channel(Policy::default());
             let (arrival_sender, arrivals) = mpsc::channel(ARRIVALS_MAX);
@@ -158,14 +158,18 @@ impl Mesh {
     }
 }
 
-fn build_swarm(key: &LaneKey, config: &MeshConfig) -> Result<Swarm<Behaviour>, MeshError> {
+fn build_swarm(
+    key: &LaneKey,
+    config: &MeshConfig,
+    view: &SharedStateHandle,
+) -> Result<Swarm<Behaviour>, MeshError> {
     let keypair = key.keypair();
     let local = keypair.public().to_peer_id();
     let heartbeat = ping::Config::new()
         .with_interval(PING_INTERVAL)
         .with_timeout(PING_TIME_MAX);
     let behaviour = Behaviour {
-        gate: Gate::new(local),
+        gate: Gate::new(local, Arc::clone(view)),
         ping: ping::Behaviour::new(heartbeat),
     };
     let transport = listen::transport(&keypair, config.transports)?;
@@ -178,6 +182,7 @@ fn build_swarm(key: &LaneKey, config: &MeshConfig) -> Result<Swarm<Behaviour>, M
 async fn bind_swarm(
     key: &LaneKey,
     wanted: &MeshConfig,
+    view: &SharedStateHandle,
 ) -> Result<(Swarm<Behaviour>, MeshConfig), MeshError> {
     let mut tries_left = LISTEN_ATTEMPTS_MAX;
     loop {
@@ -186,7 +191,7 @@ async fn bind_swarm(
             listen: wanted.listen.with_free_port(wanted.transports)?,
             transports: wanted.transports,
         };
-        let mut swarm = build_swarm(key, &config)?;
+        let mut swarm = build_swarm(key, &config, view)?;
         match start_listening(&mut swarm, &config).await {
             Err(MeshError::Listen { .. }) if wanted.listen.port == 0 && tries_left > 0 => {}
             started => return started.map(|()| (swarm, config)),
@@ -241,7 +246,8 @@ impl Network for Mesh {
     }
 
     fn set_members(&self, members: BTreeSet<PeerId>) {
-        let members = members.iter().filter_map(parse_key).collect();
+        let members = BTreeSet::from_iter(members.iter().filter_map(parse_key));
+        self.view.lock().book.set_members(members.clone());
         self.policy.send_modify(|policy| policy.members = members);
     }
 

@@ -22,6 +22,10 @@ const REVIEW_INTERVAL: Duration = Duration::from_secs(1);
 /// How often peers exchange addresses.
 const GOSSIP_INTERVAL: Duration = Duration::from_secs(20);
 const GOSSIP_TIMEOUT: Duration = Duration::from_secs(2);
+/// How many discoveries are logged and saved per [`DISCOVERY_PERIOD`], because anyone can forge them. Further ones are
+/// still used.
+const SAVED_DISCOVERIES_MAX: u32 = 64;
+const DISCOVERY_PERIOD: Duration = Duration::from_secs(60);
 
 pub struct MembershipTracker {
     pub core: Core,
@@ -261,8 +265,20 @@ pub async fn announce_lane(core: Core, discovery: Arc<dyn Discovery>) {
 pub async fn discover_peers(core: Core, discovery: Arc<dyn Discovery>) {
     let store = core.identity.store.short();
     let contacts = core.address_book;
+    let mut period_end = Duration::ZERO;
+    let mut saved = 0;
     while let Some(found) = discovery.next_lane().await {
-        if found.may_belong_to(&store) && contacts.add_addresses(&found.peer, &found.addresses) {
+        if !found.may_belong_to(&store) || !contacts.add_announced(&found.peer, &found.addresses) {
+            continue;
+        }
+
+        let now = core.clock.monotonic_time();
+        if now >= period_end {
+            period_end = now + DISCOVERY_PERIOD;
+            saved = 0;
+        }
+        if saved < SAVED_DISCOVERIES_MAX {
+            saved += 1;
             tracing::info!(peer = %found.peer, name = found.lane_name, "discovered a peer");
             contacts.save();
         }

@@ -1,6 +1,7 @@
 //! Serves requests from other lanes. The network has already authenticated the sender.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use providers::{FrameSource, Incoming, PeerId, StreamClass};
@@ -11,6 +12,9 @@ use crate::membership::rpc_handlers::{RpcHandlers, refused};
 
 /// The maximum number of concurrent requests per stream. Further requests are not read until one finishes.
 const CONCURRENT_REQUESTS_MAX: usize = 64;
+/// The pause after each frame on a `Join` stream, which anyone can open. A stream keeps its place among the guest's few
+/// streams during the pause, so opening new ones gains nothing.
+const JOIN_PAUSE: Duration = Duration::from_millis(100);
 
 /// Accepts and serves streams until the network shuts down.
 pub async fn serve(handler: Arc<RpcHandlers>) {
@@ -53,7 +57,13 @@ async fn read_requests(
 ) {
     let permits = Arc::new(Semaphore::new(CONCURRENT_REQUESTS_MAX));
     let mut caller = None;
+    let mut needs_pause = false;
     loop {
+        if needs_pause {
+            handler.core.clock.sleep(JOIN_PAUSE).await;
+        }
+        needs_pause = class == StreamClass::Join;
+
         let frame = match source.recv().await {
             Ok(Some(frame)) => frame,
             Ok(None) => return,
@@ -69,7 +79,10 @@ async fn read_requests(
                 return;
             }
             Err(error) => {
-                tracing::warn!(%peer, ?class, %error, "failed to decode a message");
+                // The error can quote the frame, so a stranger's is left out.
+                let reason = (class != StreamClass::Join).then(|| error.to_string());
+                tracing::warn!(%peer, ?class, error = reason, "failed to decode a message");
+
                 // Refuse an unknown request from a newer release. Any other undecodable frame ends the
                 // stream.
                 let Some(id) = wire::peek_request_id(&frame) else {

@@ -1,7 +1,7 @@
 //! Stores the last known addresses of peers. They are persisted and gossiped, so that lanes can find each
 //! other again without multicast.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use ledger::{Certificate, LaneRecord};
@@ -14,6 +14,8 @@ const CONTACTS_FILE: &str = "contacts.json";
 const ADDRESSES_MAX: usize = 8;
 /// The maximum number of lanes stored.
 const CONTACTS_MAX: usize = 256;
+/// The maximum number of strangers that are stored because they announced themselves. Each is dialed every second.
+const STRANGERS_MAX: usize = 16;
 
 /// The peers that may connect.
 #[derive(Default)]
@@ -37,6 +39,8 @@ pub struct AddressBook {
     network: SharedNetwork,
     clock: SharedClock,
     known: Mutex<BTreeMap<PeerId, Vec<String>>>,
+    /// The peers in `known` that were first seen in an announcement and may not connect, oldest first.
+    strangers: Mutex<VecDeque<PeerId>>,
     membership: Mutex<Membership>,
 }
 
@@ -53,6 +57,7 @@ impl AddressBook {
     pub fn open(providers: &Providers) -> AddressBook {
         let contacts = AddressBook {
             known: Mutex::default(),
+            strangers: Mutex::default(),
             membership: Mutex::default(),
             disk: Mutex::new(providers.disk.clone()),
             network: providers.network.clone(),
@@ -92,6 +97,25 @@ impl AddressBook {
             self.network.add_address(peer, address);
         }
         changed
+    }
+
+    /// Like [`AddressBook::add_addresses`], for an announcement, which anyone can forge. A new stranger replaces the
+    /// oldest one, so that strangers leave room for members.
+    pub fn add_announced(&self, peer: &PeerId, addresses: &[String]) -> bool {
+        let allowed = self.allowed_peers();
+        let mut strangers = self.strangers.lock();
+        strangers.retain(|stranger| !allowed.contains(stranger));
+
+        if !allowed.contains(peer) && !self.known.lock().contains_key(peer) {
+            strangers.retain(|stranger| stranger != peer);
+            strangers.push_back(peer.clone());
+        }
+        if strangers.len() > STRANGERS_MAX
+            && let Some(oldest) = strangers.pop_front()
+        {
+            self.known.lock().remove(&oldest);
+        }
+        self.add_addresses(peer, addresses)
     }
 
     /// Merges the addresses received from a member and saves them if anything changed.
@@ -209,5 +233,80 @@ impl AddressBook {
     pub fn save(&self) {
         let disk = self.disk.lock();
         Self::save_contacts(&disk, &self.contacts()[1..]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use providers::{FrameStream, Incoming, Network, NetworkError, StreamClass};
+
+    use super::*;
+    use crate::base::fixtures::temporary_disk;
+    use crate::base::manual_clock::ManualClock;
+
+    struct NoNetwork;
+
+    #[async_trait::async_trait]
+    impl Network for NoNetwork {
+        fn local_peer(&self) -> PeerId {
+            PeerId("own".to_owned())
+        }
+
+        fn local_addresses(&self) -> Vec<String> {
+            Vec::new()
+        }
+
+        fn set_members(&self, _: BTreeSet<PeerId>) {}
+
+        fn set_joining_allowed(&self, _: bool) {}
+
+        fn add_address(&self, _: &PeerId, _: &str) {}
+
+        async fn open(&self, peer: &PeerId, _: StreamClass) -> Result<FrameStream, NetworkError> {
+            Err(NetworkError::NotAMember(peer.clone()))
+        }
+
+        async fn accept(&self) -> Option<Incoming> {
+            None
+        }
+
+        fn connected_peers(&self) -> BTreeSet<PeerId> {
+            BTreeSet::new()
+        }
+    }
+
+    #[test]
+    fn forged_announcements_leave_room_for_members() {
+        let (_folder, disk) = temporary_disk();
+        let book = AddressBook {
+            disk: Mutex::new(disk),
+            network: Arc::new(NoNetwork),
+            clock: ManualClock::at(0),
+            known: Mutex::default(),
+            strangers: Mutex::default(),
+            membership: Mutex::default(),
+        };
+        let announce =
+            |name: &str| book.add_announced(&PeerId(name.to_owned()), &["here".to_owned()]);
+        let admit = |name: &str| {
+            book.membership
+                .lock()
+                .listed
+                .insert(PeerId(name.to_owned()))
+        };
+
+        announce("early");
+        admit("early");
+        for number in 0..2 * CONTACTS_MAX {
+            announce(&number.to_string());
+        }
+        admit("late");
+        announce("late");
+
+        assert_eq!(book.non_members().len(), STRANGERS_MAX);
+        let contacts = Vec::from_iter(book.contacts().into_iter().map(|it| it.peer));
+        assert_eq!(contacts, ["own", "early", "late"]);
     }
 }

@@ -252,3 +252,24 @@ async fn a_malformed_frame_ends_only_its_own_stream() {
         .expect("8 bytes");
     assert_eq!(&answer, b"\0\0\0\x04fine");
 }
+
+// Only Linux has the whole loopback range by default.
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_member_connects_while_many_addresses_stall_their_handshakes() {
+    for transports in [Transports::TcpOnly, Transports::QuicThenTcp] {
+        let (one, two) = crate::common::start_two_lanes(transports).await;
+        let target = ([127, 0, 0, 1], one.port()).into();
+        let mut stalled = Vec::new();
+        for host in 10..210 {
+            let socket = tokio::net::TcpSocket::new_v4().unwrap();
+            socket.bind(([127, 0, 0, host], 0).into()).unwrap();
+            stalled.push(socket.connect(target).await.unwrap());
+        }
+
+        // The lane refuses the last stranger, so their slots are taken.
+        let last = stalled.last().unwrap();
+        within("a refusal", last.readable()).await.unwrap();
+        connect(&two, &one, StreamClass::Control).await;
+    }
+}
