@@ -11,6 +11,8 @@ pub const WIRE_FORMAT: u8 = 1;
 const COMPRESSED_FORMAT: u8 = 0x80 | WIRE_FORMAT;
 /// Smaller messages are not worth compressing.
 const COMPRESSED_BYTES_MIN: usize = 512;
+/// Larger requests are not compressed, so that a request never takes much more memory than it has been charged for.
+const COMPRESSED_REQUEST_BYTES_MAX: usize = 64 * 1024;
 /// The zstd level. Higher levels save about 5% and are much slower.
 const COMPRESSION_LEVEL: i32 = 9;
 
@@ -56,7 +58,29 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireError> {
 
 /// Like [`encode`], but compresses a large message. Use this for messages that cross the WAN.
 pub fn encode_compressed<T: Serialize>(message: &T) -> Result<Vec<u8>, WireError> {
+    compress_message(encode(message)?)
+}
+
+/// Like [`encode_compressed`], for a request to head office.
+pub fn encode_request<T: Serialize>(message: &T) -> Result<Vec<u8>, WireError> {
     let plain = encode(message)?;
+    if plain.len() > COMPRESSED_REQUEST_BYTES_MAX {
+        return Ok(plain);
+    }
+    compress_message(plain)
+}
+
+/// Decodes the output of [`encode`] or [`encode_request`].
+pub fn decode_request<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireError> {
+    if let Some((&COMPRESSED_FORMAT, frame)) = bytes.split_first()
+        && content_size(frame)? > COMPRESSED_REQUEST_BYTES_MAX
+    {
+        return Err(unreadable("it is too large for a compressed request"));
+    }
+    decode_compressed(bytes)
+}
+
+fn compress_message(plain: Vec<u8>) -> Result<Vec<u8>, WireError> {
     if plain.len() < COMPRESSED_BYTES_MIN {
         return Ok(plain);
     }
@@ -93,10 +117,14 @@ pub(crate) fn decompress(
     decompressor: &mut Decompressor<'_>,
     frame: &[u8],
 ) -> Result<Vec<u8>, WireError> {
+    let bytes = content_size(frame)?;
+    check_size(bytes)?;
+    decompressor.decompress(frame, bytes).map_err(unreadable)
+}
+
+fn content_size(frame: &[u8]) -> Result<usize, WireError> {
     let Ok(Some(size)) = zstd::zstd_safe::get_frame_content_size(frame) else {
         return Err(unreadable("it is not a zstd frame"));
     };
-    let bytes = usize::try_from(size).unwrap_or(usize::MAX);
-    check_size(bytes)?;
-    decompressor.decompress(frame, bytes).map_err(unreadable)
+    Ok(usize::try_from(size).unwrap_or(usize::MAX))
 }

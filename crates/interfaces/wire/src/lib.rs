@@ -21,7 +21,8 @@ mod upload;
 
 pub use catalog::CustomerId;
 pub use codec::{
-    MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, decode_compressed, encode, encode_compressed,
+    MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, decode_compressed, decode_request, encode,
+    encode_compressed, encode_request,
 };
 pub use customers::{
     CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, CustomerOffer, CustomerOfferReply,

@@ -682,3 +682,16 @@ proptest! {
         prop_assert_eq!(decode::<Frame>(&encode(&frame).unwrap()).unwrap(), frame);
     }
 }
+
+#[test]
+fn only_a_small_request_is_compressed() {
+    for (length, is_compressed) in [(10, false), (10_000, true), (100_000, false)] {
+        let message = "a".repeat(length);
+        let bytes = wire::encode_request(&message).unwrap();
+        assert_eq!(bytes.len() < length, is_compressed, "{length}");
+        assert_eq!(wire::decode_request(&bytes), Ok(message));
+    }
+
+    let bomb = wire::encode_compressed(&"a".repeat(100_000)).unwrap();
+    wire::decode_request::<String>(&bomb).unwrap_err();
+}

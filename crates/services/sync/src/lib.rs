@@ -19,7 +19,7 @@ pub use link::{HqLink, HqLinkError, LinkResult, SyncLink};
 pub use poll::TopicWatch;
 pub use status::{SyncProblem, UploadStatus};
 pub use uploader::{
-    PeerSyncReports, SyncRole, UploadSource, Uploader, UploaderDeps, UploaderHandle,
+    PeerSyncReports, SyncRole, UploadSource, Uploader, UploaderDeps, UploaderHandle, retry_delay,
 };
 
 type Result<T, E = CommittedStateError> = std::result::Result<T, E>;

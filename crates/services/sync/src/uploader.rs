@@ -721,7 +721,7 @@ impl Flush {
 
 /// Returns the delay after `failures` consecutive failures. It uses capped exponential backoff with jitter
 /// between 50% and 100%, so that the stores of a chain do not all retry at once.
-pub(crate) fn retry_delay(failures: u32, random: u64) -> Duration {
+pub fn retry_delay(failures: u32, random: u64) -> Duration {
     let doublings = failures.saturating_sub(1).min(16);
     let whole = (RETRY_DELAY_MIN * 2_u32.pow(doublings)).min(RETRY_DELAY_MAX);
     let half_ms = whole.as_millis() as u64 / 2;
