@@ -1,7 +1,9 @@
 //! Keeps the report tables up to date with the main branch of every journal, and lends them to readers.
 //!
 //! Uploads never wait for reports: a follower reads the stored segments later. Any number of processes may follow
-//! at once. The tables and their cursors are part of the schema, so backups and moves include them.
+//! at once. Many stores share a transaction.
+//!
+//! The tables and their cursors are part of the schema, so backups and moves include them.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -18,8 +20,9 @@ use crate::{HeadOffice, HqError, JournalKeys, Result, bail};
 /// The limits of one transaction. They are small, because on SQLite it shares the only writer with uploads.
 const STEP_ENTRIES_MAX: usize = 1_000;
 const STEP_BYTES_MAX: usize = 2 << 20;
-/// The number of stores that one process works on at once.
-const CONCURRENT_STORES: usize = 2;
+const STEP_STORES_MAX: usize = 64;
+/// The number of steps that one process works on at once.
+const CONCURRENT_STEPS: usize = 2;
 
 type Rows = Vec<Params>;
 
@@ -63,7 +66,28 @@ enum Step {
     Rebuild,
 }
 
-fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
+/// Divides the stores that are behind into groups that each take one step together, and keeps their order.
+fn group_stores(lag: BTreeMap<StoreId, u64>) -> Vec<Vec<StoreId>> {
+    let mut groups = Vec::<Vec<StoreId>>::new();
+    let mut entries = 0;
+
+    for (store, more) in lag {
+        entries = more.saturating_add(entries);
+        match groups.last_mut() {
+            Some(group) if group.len() < STEP_STORES_MAX && entries <= STEP_ENTRIES_MAX as u64 => {
+                group.push(store)
+            }
+            _ => {
+                groups.push(vec![store]);
+                entries = more;
+            }
+        }
+    }
+    groups
+}
+
+/// Reads a store's part of a step. `bytes` counts the entries of all parts.
+fn plan(tx: &Tx<'_>, keys: &JournalKeys, bytes: &mut usize) -> Result<Step> {
     let store = keys.lanes.store;
     let cursors = tx.reports(|db| reports::cursors(db, store))?;
     let select = "SELECT lane, next_seq, hash FROM lane WHERE store = $1";
@@ -82,7 +106,7 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
 
     let mut entries = Vec::new();
     let mut lag = 0;
-    let mut bytes = 0;
+
     for (lane, head, cursor) in lanes {
         let from = cursor.head.next_seq;
         if from >= head.next_seq {
@@ -91,12 +115,12 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
         lag += head.next_seq - from;
 
         let limit = ((STEP_ENTRIES_MAX - entries.len()) as u64).min(head.next_seq - from);
-        if limit > 0 && bytes < STEP_BYTES_MAX {
+        if limit > 0 && *bytes < STEP_BYTES_MAX {
             let page = Branch::main(store, lane).read(tx, from, limit as usize, STEP_BYTES_MAX)?;
             if page.first().is_none_or(|entry| entry.seq != from) {
                 bail!(Database, "entry {from} of lane {lane} is missing");
             }
-            bytes += page.iter().map(|entry| entry.bytes.len()).sum::<usize>();
+            *bytes += page.iter().map(|entry| entry.bytes.len()).sum::<usize>();
             entries.extend(page);
         }
     }
@@ -121,10 +145,12 @@ impl HeadOffice {
         pace: impl Fn() -> F,
     ) -> Result<()> {
         loop {
-            let due = self.report_lag(ReportScope::Chain).await?.into_keys();
-            let steps =
-                stream::iter(due).map(|store| pace().then(move |()| self.project_store(store)));
-            let outcomes: Vec<_> = steps.buffer_unordered(CONCURRENT_STORES).collect().await;
+            let groups = group_stores(self.report_lag(ReportScope::Chain).await?);
+            let steps = stream::iter(groups)
+                .map(|stores| pace().then(move |()| self.project_group(stores)));
+            let outcomes: Vec<_> = steps.buffer_unordered(CONCURRENT_STEPS).collect().await;
+            let outcomes = outcomes.concat();
+
             // A store that fails does not hold up the others.
             if !outcomes.iter().any(|outcome| matches!(outcome, Ok(true))) {
                 return outcomes
@@ -134,14 +160,55 @@ impl HeadOffice {
         }
     }
 
-    /// Takes one step, and returns whether the store needs another.
-    async fn project_store(&self, store: StoreId) -> Result<bool> {
-        let keys = self.load_journal_keys(store).await?;
-        let step = self.read(move |tx| plan(tx, &keys)).await?;
+    /// Takes one step for all of these stores, or for each by itself if that fails.
+    async fn project_group(&self, stores: Vec<StoreId>) -> Vec<Result<bool>> {
+        let together = self.project_stores(stores.clone()).await;
+        if stores.len() == 1 || matches!(together, Ok(_) | Err(HqError::Unavailable(_))) {
+            return vec![together];
+        }
+
+        let mut outcomes = Vec::new();
+        for store in stores {
+            outcomes.push(self.project_stores(vec![store]).await);
+        }
+        outcomes
+    }
+
+    /// Takes one step in one transaction, and returns whether any store needs another.
+    async fn project_stores(&self, stores: Vec<StoreId>) -> Result<bool> {
+        let verifier = self.verifier.clone();
+        let planned = self.read(move |tx| {
+            let mut bytes = 0;
+            let steps = stores.iter().map(|store| {
+                let keys = JournalKeys::load(tx, *store, &verifier)?;
+                Ok((plan(tx, &keys, &mut bytes)?, keys))
+            });
+            steps.collect::<Result<Vec<_>>>()
+        });
+        let planned = planned.await?;
+
+        let loaded = planned
+            .iter()
+            .map(|(_, keys)| (keys.lanes.store, keys.clone()));
+        self.key_cache.lock().extend(loaded);
+
         let write = self.write(move |tx| {
-            tx.reports(|db| match &step {
-                Step::Apply { batch, has_more } => Ok(!batch.apply(db)? || *has_more),
-                Step::Rebuild => reports::clear(db, store).map(|()| true),
+            tx.reports(|db| {
+                let mut batches = Vec::new();
+                let mut needs_more = false;
+                for (step, keys) in &planned {
+                    match step {
+                        Step::Apply { batch, has_more } => {
+                            batches.push(batch);
+                            needs_more |= has_more;
+                        }
+                        Step::Rebuild => {
+                            reports::clear(db, keys.lanes.store)?;
+                            needs_more = true;
+                        }
+                    }
+                }
+                Ok(!ReportBatch::apply_all(&batches, db)? || needs_more)
             })
         });
         write.await

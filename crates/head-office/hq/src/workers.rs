@@ -4,7 +4,7 @@
 //! stores. It needs no timer, because the next group forms while the previous one commits.
 //!
 //! Invariants: a response is sent only after its commit is durable, and a job that fails does not fail the
-//! other jobs in its group.
+//! other jobs in its group. A call whose caller has gone before it starts is skipped.
 
 use std::sync::Arc;
 
@@ -49,12 +49,17 @@ impl<F: Fn(&Tx<'_>) -> Result<T> + Send, T: Send> Call for PendingCall<F, T> {
     }
 
     fn run(&mut self, tx: &Tx<'_>) -> Result<()> {
+        // A client could otherwise queue up any amount of work, by disconnecting after each request.
+        if self.reply.is_closed() {
+            return Ok(());
+        }
+
         self.result = (self.body)(tx);
         self.result.as_ref().map(drop).map_err(HqError::clone)
     }
 
     fn finish(self: Box<Self>, outcome: Result<()>) {
-        // The caller may have dropped the receiver. The changes are committed regardless.
+        // The caller may have dropped the receiver since. The changes are committed regardless.
         let _ = self.reply.send(outcome.and(self.result));
     }
 }

@@ -211,6 +211,15 @@ impl Derived {
                     CustomerEvent::CustomersMerged { from, by, .. } => (from, by, "merged"),
                     CustomerEvent::CustomerErased { customer, by, .. } => (customer, by, "erased"),
                     CustomerEvent::CustomerFlagged { .. } => return,
+                    CustomerEvent::InvoiceIssued { invoice, .. } => {
+                        let kind = if invoice.is_credit_note() {
+                            "credit note"
+                        } else {
+                            "invoice"
+                        };
+                        let what = format!("{kind} {} issued", invoice.number);
+                        return self.note(&origin.by(&invoice.by.0), &what, &invoice.receipt);
+                    }
                 };
                 self.note(
                     &origin.by(&by.0),
@@ -327,6 +336,18 @@ impl Derived {
                     false
                 ];
                 self.changes.push(origin.by(&by.0).row(row));
+            }
+            DrawerEvent::SafeAdjusted {
+                adjustment,
+                currency,
+                ..
+            } if adjustment.over_minor != 0 => {
+                let origin = Origin {
+                    day: adjustment.day,
+                    ..origin.by(model::SYSTEM_EMPLOYEE_ID)
+                };
+                let over = money::Money::from_minor(adjustment.over_minor, *currency);
+                self.note(&origin, crate::SAFE_DIFFERENCE, &over.to_string());
             }
             DrawerEvent::DrawerAssigned { employee, .. } => state.drawer = Some(employee.clone()),
             DrawerEvent::DrawerOpened {

@@ -13,6 +13,7 @@ use model::{LaneId, StoreId};
 
 use crate::db::{Result, execute_each, insert, key_text, query_each};
 use crate::derive::{Derived, JournalState};
+use crate::rollup::Sums;
 use crate::value::Cbor;
 use crate::{ReportCursor, ReportDb, SCHEMA, movements, params, rollup};
 
@@ -60,8 +61,28 @@ impl ReportBatch {
     /// Adds the entries that continue their journals, and ignores the others. If a journal has changed to another
     /// branch, this deletes the store's reports instead and returns `false`. The caller then starts over.
     pub fn apply(&self, db: &dyn ReportDb) -> Result<bool> {
+        ReportBatch::apply_all(&[self], db)
+    }
+
+    /// Like [`ReportBatch::apply`], for batches in the order of their stores, one for each. The sums that those share are
+    /// written once. Returns `false` if any store must start over.
+    pub fn apply_all(batches: &[&ReportBatch], db: &dyn ReportDb) -> Result<bool> {
+        debug_assert!(
+            batches.is_sorted_by(|one, next| one.store < next.store),
+            "locks have one order"
+        );
+        lock(db, batches.iter().map(|batch| batch.store))?;
+
+        let mut sums = Sums::default();
+        let mut is_complete = true;
+        for batch in batches {
+            is_complete &= batch.apply_locked(db, &mut sums)?;
+        }
+        sums.save(db).map(|()| is_complete)
+    }
+
+    fn apply_locked(&self, db: &dyn ReportDb, sums: &mut Sums) -> Result<bool> {
         let store = self.store;
-        lock(db, store)?;
         let select = "SELECT lane, next_seq, hash, state FROM report_journal WHERE store = $1";
         let rows: Vec<(LaneId, Head, Cbor<JournalState>)> =
             query_each(db, select, vec![params![store]])?;
@@ -110,20 +131,16 @@ impl ReportBatch {
         let conflict = "ON CONFLICT (store, lane) DO UPDATE SET next_seq = excluded.next_seq,
                         hash = excluded.hash, at_ms = excluded.at_ms, state = excluded.state";
         insert(db, "report_journal", conflict, rows.collect())?;
-        save(db, store, derived).map(|()| true)
+        save(db, store, derived, sums).map(|()| true)
     }
 }
 
-pub(crate) fn lock(db: &dyn ReportDb, store: StoreId) -> Result<()> {
-    insert(
-        db,
-        "report_lock",
-        "ON CONFLICT DO NOTHING",
-        vec![params![store]],
-    )?;
+pub(crate) fn lock(db: &dyn ReportDb, stores: impl IntoIterator<Item = StoreId>) -> Result<()> {
+    let keys = Vec::from_iter(stores.into_iter().map(|store| params![store]));
+    insert(db, "report_lock", "ON CONFLICT DO NOTHING", keys.clone())?;
     db.run(
         "SELECT store FROM report_lock WHERE store = $1 FOR UPDATE",
-        vec![params![store]],
+        keys,
     )
     .map(drop)
 }
@@ -159,7 +176,7 @@ fn assemble_parts(db: &dyn ReportDb, body: &EntryBody) -> Result<Vec<RecordChang
     Ok(Vec::new())
 }
 
-fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived) -> Result<()> {
+fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived, sums: &mut Sums) -> Result<()> {
     movements::save(
         db,
         store,
@@ -167,7 +184,7 @@ fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived) -> Result<()> {
         derived.shipments,
         &mut derived.rollup,
     )?;
-    derived.rollup.save(db, store)?;
+    derived.rollup.save(db, store, sums)?;
     let names = derived
         .names
         .iter()
@@ -207,7 +224,7 @@ pub fn table_names() -> impl Iterator<Item = &'static str> {
 
 /// Deletes a store's reports and cursors, so that they are derived again.
 pub fn clear(db: &dyn ReportDb, store: StoreId) -> Result<()> {
-    lock(db, store)?;
+    lock(db, [store])?;
     for scope in rollup::summed_in(db, store)? {
         rollup::add_to_sums(db, store, &scope, -1)?;
     }

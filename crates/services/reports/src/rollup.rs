@@ -167,34 +167,59 @@ impl Rollup {
         total.add(&more.map(|amount| amount.clamp(-AMOUNT_MAX, AMOUNT_MAX)));
     }
 
-    pub fn save(self, db: &dyn ReportDb, store: StoreId) -> Result<()> {
-        let mut all: BTreeMap<_, Measures> = BTreeMap::new();
-        for ((kind, day), totals) in &self.0 {
+    /// Adds the amounts to the store's totals, and to `sums` for its region and the chain.
+    pub fn save(self, db: &dyn ReportDb, store: StoreId, sums: &mut Sums) -> Result<()> {
+        let mut own = PeriodTotals::default();
+        for ((kind, day), totals) in self.0 {
             for period in Span::ALL.map(|span| span.period(day.date())) {
-                for (key, more) in totals {
-                    all.entry((*kind as u8, period, key)).or_default().add(more);
-                }
+                own.add(kind, period, &totals);
             }
         }
 
-        let rows = |scope: ReportScope| {
-            Vec::from_iter(all.iter().map(|((kind, period, (id, currency)), more)| {
+        for scope in summed_in(db, store)? {
+            let sum = sums.0.entry(scope).or_default();
+            for ((kind, period), totals) in &own.0 {
+                sum.add(*kind, *period, totals);
+            }
+        }
+
+        let rows = own.rows(&ReportScope::Store(store)).collect();
+        add_rows(db, "report_total", TOTAL_KEY, Measures::NAMES, rows)
+    }
+}
+
+/// The totals of one scope, by kind and period.
+#[derive(Default)]
+struct PeriodTotals(BTreeMap<(Kind, i64), TotalsById>);
+
+impl PeriodTotals {
+    fn add(&mut self, kind: Kind, period: i64, more: &TotalsById) {
+        let totals = self.0.entry((kind, period)).or_default();
+        for (key, more) in more {
+            totals.entry(key.clone()).or_default().add(more);
+        }
+    }
+
+    fn rows<'a>(&'a self, scope: &'a ReportScope) -> impl Iterator<Item = Vec<SqlValue>> + 'a {
+        self.0.iter().flat_map(move |((kind, period), totals)| {
+            totals.iter().map(move |((id, currency), more)| {
                 let currency = currency.as_ref().map_or("", Currency::code);
-                let mut row = params![scope, kind, period, id, currency];
+                let mut row = params![scope, *kind as u8, period, id, currency];
                 row.extend(more.values());
                 row
-            }))
-        };
-        add_rows(
-            db,
-            "report_total",
-            TOTAL_KEY,
-            Measures::NAMES,
-            rows(ReportScope::Store(store)),
-        )?;
+            })
+        })
+    }
+}
 
-        let sums = summed_in(db, store)?.into_iter().flat_map(rows);
-        add_rows(db, "report_sum", SUM_KEY, Measures::NAMES, sums.collect())
+/// Amounts that have yet to be added to the totals of regions and the chain. Many stores share most of these rows.
+#[derive(Default)]
+pub(crate) struct Sums(BTreeMap<ReportScope, PeriodTotals>);
+
+impl Sums {
+    pub fn save(self, db: &dyn ReportDb) -> Result<()> {
+        let rows = self.0.iter().flat_map(|(scope, totals)| totals.rows(scope));
+        add_rows(db, "report_sum", SUM_KEY, Measures::NAMES, rows.collect())
     }
 }
 
@@ -219,7 +244,7 @@ pub fn add_to_sums(
     scope: &ReportScope,
     sign: i64,
 ) -> Result<()> {
-    crate::projection::lock(db, store)?;
+    crate::projection::lock(db, [store])?;
 
     let add = format!(
         "INSERT INTO report_sum AS t SELECT $1, kind, period, id, currency, $5 * {} FROM report_total

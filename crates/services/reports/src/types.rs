@@ -366,12 +366,16 @@ pub struct TrailCriteria {
     pub text: Option<String>,
 }
 
+/// The subject of the audit trail's rows about the safe being over or short. A later row can correct an earlier one, so
+/// only the sum of a day's rows is meaningful.
+pub const SAFE_DIFFERENCE: &str = "cash difference in safe";
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrailRow {
     pub source: RowSource,
     /// See [`ledger::AuditedChange::what`]. Register events are `approved <command>`, `declined <command>`,
     /// `no-sale`, `wrong-pin`, `pin-recovered`, `cash drop|pay-in|pay-out`, `cash from <place> to <place>`,
-    /// `cash counted in safe`, `customers viewed`,
+    /// `cash counted in safe`, [`SAFE_DIFFERENCE`], `customers viewed`,
     /// `access reviewed` and `customer <id> saved|merged|erased`.
     pub what: String,
     pub before: Option<String>,

@@ -235,7 +235,8 @@ pub fn cash_counts(
     list.fetch(db, range, |row| &mut row.source, read)
 }
 
-/// Lists each closed day once. If partitioned lanes both closed it, the earlier close counts.
+/// Lists the closes of the store's days, latest first. If partitioned lanes both closed a day, both are listed, because
+/// the journals do not say which one the store kept.
 pub fn day_closes(
     db: &dyn ReportDb,
     filter: &ReportFilter,
@@ -251,9 +252,7 @@ pub fn day_closes(
             unclosed_lanes,
         }
     };
-    let select = "SELECT * FROM report_close t WHERE is_store = 1 AND NOT EXISTS (
-                      SELECT 1 FROM report_close c
-                      WHERE c.store = t.store AND c.is_store = 1 AND c.day = t.day AND c.stamp < t.stamp) AND";
+    let select = "SELECT * FROM report_close t WHERE is_store = 1 AND";
     Listing::new(select, filter).fetch(db, range, |row| &mut row.source, read)
 }
 

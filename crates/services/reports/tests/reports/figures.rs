@@ -293,6 +293,22 @@ fn searches_find_receipts_and_their_entries() {
 }
 
 #[test]
+fn lists_both_closes_of_a_day_that_was_closed_twice() {
+    let mut shop = Shop::new();
+    for journal in [0, 1] {
+        shop.lane.shared.closed.clear();
+        shop.run(journal, 103, "scan yogurt / cash / close store");
+    }
+
+    let file = shop.reports();
+    let closes = file.query(|db, all| reports::day_closes(db, all, RowRange::ALL));
+    assert_equal(
+        closes.iter().map(|row| row.source.lane),
+        ['b', 'a'].map(journals::lane),
+    );
+}
+
+#[test]
 fn lists_history_by_item_period_and_cashier() {
     let file = Shop::busy().reports();
     let criteria = TrailCriteria {
@@ -431,4 +447,35 @@ fn the_drawers_report_keeps_a_replaced_count_and_shows_every_difference() {
         (Replaced, "102", [200_000, 0, 0]),
     ];
     assert_equal(rows, expected);
+}
+
+#[test]
+fn the_safes_differences_are_listed_on_the_day_of_their_count() {
+    let mut shop = Shop::new();
+    let day = "2026-11-20".parse().unwrap();
+    for (opening_minor, over_minor) in [(100_000, 0), (0, -1000)] {
+        let event = model::Event::Drawer(model::DrawerEvent::SafeAdjusted {
+            adjustment: model::SafeAdjustment {
+                day,
+                opening_minor,
+                over_minor,
+            },
+            currency: Currency::USD,
+            at: journals::fixed_time(),
+        });
+        shop.write(0, journals::register_fact(event));
+    }
+
+    let criteria = TrailCriteria {
+        subject: Some(reports::SAFE_DIFFERENCE.to_owned()),
+        ..TrailCriteria::default()
+    };
+    let file = shop.reports();
+    let trail = file.query(|db, all| reports::audit_trail(db, all, &criteria, RowRange::ALL));
+    assert_equal(
+        trail
+            .iter()
+            .map(|row| (row.source.day, row.after.as_deref())),
+        [(day, Some("-10.00"))],
+    );
 }

@@ -588,7 +588,12 @@ impl Differences {
             )],
         );
 
-        let rows = reports::day_closes(db, filter, all);
+        // The month records the first close of each day.
+        let rows = reports::day_closes(db, filter, all).map(|mut rows| {
+            rows.reverse();
+            rows.dedup_by_key(|row| row.source.day);
+            rows
+        });
         self.compare(
             "closed days",
             keyed(rows, |row| row.source.day.to_string()),
