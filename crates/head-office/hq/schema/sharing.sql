@@ -168,7 +168,7 @@ CREATE TABLE coupon_use (
 -- distributed by merchant_reference
 CREATE TABLE card_result (
     merchant_reference TEXT NOT NULL,
-    is_approved BIGINT NOT NULL,
+    precedence BIGINT NOT NULL,
     -- A model::CardOutcome as CBOR.
     outcome BYTEA NOT NULL,
     at_ms BIGINT NOT NULL,

@@ -178,6 +178,18 @@ impl HeadOffice {
         self.read(move |tx| books(tx, store, from, to)).await
     }
 
+    /// Returns the lane whose close of a day is in the store's books.
+    pub async fn valid_close(
+        &self,
+        store: StoreId,
+        day: BusinessDay,
+    ) -> Result<Option<model::LaneId>> {
+        let sql = "SELECT lane FROM closed_books WHERE store = $1 AND day = $2
+                   ORDER BY is_kept DESC, closed_ms, lane DESC LIMIT 1";
+        self.read(move |tx| tx.fetch_opt(sql, params![store, day]))
+            .await
+    }
+
     /// Returns a store's liabilities at the end of the day `to`, or now.
     pub async fn liabilities(
         &self,

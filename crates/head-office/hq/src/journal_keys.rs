@@ -13,6 +13,7 @@ use wire::{HqBatch, HqLaneKey};
 
 use crate::enrollment::check_text;
 use crate::keyring::{KEYS_MAX, Keyring};
+use crate::sql::Tx;
 use crate::{HeadOffice, Result};
 
 /// The keys of the stores that have uploaded to this process. They may be out of date, so a batch is never
@@ -27,6 +28,23 @@ pub struct JournalKeys {
 }
 
 impl JournalKeys {
+    pub(crate) fn load(
+        tx: &Tx<'_>,
+        store: StoreId,
+        verifier: &Arc<dyn LaneVerifier>,
+    ) -> Result<JournalKeys> {
+        let Keyring(keys) = Keyring::load(tx, store)?;
+        let mut peers = BTreeMap::new();
+        for key in keys.into_values() {
+            peers.entry(key.lane).or_insert(key.peer);
+        }
+
+        Ok(JournalKeys {
+            lanes: Arc::new(LaneKeys { store, peers }),
+            verifier: verifier.clone(),
+        })
+    }
+
     pub(crate) fn is_signed(&self, entry: &Entry) -> bool {
         let peer = self.lanes.peers.get(&entry.lane);
         peer.is_some_and(|peer| entry.is_signed_by(self.lanes.store, peer, self.verifier.as_ref()))
@@ -76,16 +94,10 @@ impl HeadOffice {
     }
 
     pub(crate) async fn load_journal_keys(&self, store: StoreId) -> Result<JournalKeys> {
-        let Keyring(keys) = self.read(move |tx| Keyring::load(tx, store)).await?;
-        let mut peers = BTreeMap::new();
-        for key in keys.into_values() {
-            peers.entry(key.lane).or_insert(key.peer);
-        }
-
-        let keys = JournalKeys {
-            lanes: Arc::new(LaneKeys { store, peers }),
-            verifier: self.verifier.clone(),
-        };
+        let verifier = self.verifier.clone();
+        let keys = self
+            .read(move |tx| JournalKeys::load(tx, store, &verifier))
+            .await?;
         self.key_cache.lock().insert(store, keys.clone());
         Ok(keys)
     }

@@ -196,7 +196,7 @@ fn handle_reservations(
     match request {
         HqReservationRequest::Probe => {}
         HqReservationRequest::CardResults(references) => {
-            response.card_results = card_results::find(tx, references)?;
+            response.card_results = card_results::find(tx, store, references)?;
         }
         HqReservationRequest::LookUpBalance(name)
         | HqReservationRequest::RequestBalance(name)

@@ -19,6 +19,7 @@ pub(super) fn feeds_of(fact: &Fact) -> &'static [Feed] {
     match event {
         Event::Sale(SaleEvent::Completed { .. }) => &[Feed::Receipts, Feed::Stock],
         Event::Stock(_) => &[Feed::Stock],
+        Event::Customer(model::CustomerEvent::InvoiceIssued { .. }) => &[],
         Event::Customer(_) => &[Feed::Customers],
         Event::Sale(SaleEvent::CartVoided { .. })
         | Event::Cart(

@@ -1,7 +1,7 @@
 //! The acquirer's results of card payments. Head office keeps them until they expire, and each store asks for
 //! those of its own offline payments.
 
-use model::{CardOutcome, CardResult};
+use model::{CardResult, StoreId};
 use wire::{HQ_CARD_RESULTS_MAX, HqTopic};
 
 use super::{HOUR_MS, is_storable};
@@ -11,10 +11,12 @@ use crate::{HeadOffice, Result};
 /// How long a result is kept. A store that is cut off for longer imports the acquirer's report instead.
 const KEPT_MS: u64 = 60 * 24 * HOUR_MS;
 
-pub(super) fn find(tx: &Tx<'_>, references: &[String]) -> Result<Vec<CardResult>> {
+/// Returns a store's own results. The merchant account also has those of other stores, and of any web shop.
+pub(super) fn find(tx: &Tx<'_>, store: StoreId, references: &[String]) -> Result<Vec<CardResult>> {
+    let own = model::merchant_reference_prefix(store);
     let references = references.iter().take(HQ_CARD_RESULTS_MAX);
     let keys = references
-        .filter(|it| is_storable(it))
+        .filter(|it| it.starts_with(&own) && is_storable(it))
         .map(|it| params![it]);
     let sql = "SELECT merchant_reference, outcome FROM card_result WHERE merchant_reference = $1";
     let rows = tx.fetch_each(sql, keys)?.into_iter();
@@ -24,20 +26,20 @@ pub(super) fn find(tx: &Tx<'_>, references: &[String]) -> Result<Vec<CardResult>
 }
 
 impl HeadOffice {
-    /// Stores verified results durably. An approval replaces a decline, and any other repeat is ignored.
+    /// Stores verified results durably. One that does not supersede the stored result is ignored.
     pub async fn record_card_results(&self, results: Vec<CardResult>, now_ms: u64) -> Result<()> {
-        let sql = "INSERT INTO card_result (merchant_reference, is_approved, outcome, at_ms)
+        let sql = "INSERT INTO card_result (merchant_reference, precedence, outcome, at_ms)
                    VALUES ($1, $2, $3, $4) ON CONFLICT (merchant_reference) DO UPDATE
-                   SET is_approved = excluded.is_approved, outcome = excluded.outcome, at_ms = excluded.at_ms
-                   WHERE card_result.is_approved < excluded.is_approved";
+                   SET precedence = excluded.precedence, outcome = excluded.outcome, at_ms = excluded.at_ms
+                   WHERE card_result.precedence < excluded.precedence";
         self.write(move |tx| {
             let mut added = 0;
             for result in results.iter().filter(|it| is_storable(&it.reference)) {
                 let outcome = result.outcome.clone().sanitized();
-                let is_approved = matches!(outcome, CardOutcome::Approved { .. });
+                let precedence = outcome.precedence();
                 added += tx.execute(
                     sql,
-                    params![result.reference, is_approved, Cbor(&outcome), now_ms],
+                    params![result.reference, precedence, Cbor(&outcome), now_ms],
                 )?;
             }
 

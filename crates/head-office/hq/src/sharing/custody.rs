@@ -10,8 +10,8 @@ use super::{balances, receipts};
 use crate::Result;
 use crate::sql::{Tx, params};
 
-/// The sender of a coupon or voucher's first transfer. No store has this id.
-pub(super) const HEAD_OFFICE: StoreId = StoreId([0; 16]);
+/// The sender of a coupon or voucher's first transfer.
+pub(super) const HEAD_OFFICE: StoreId = ledger::HEAD_OFFICE;
 
 /// How long after its last request a store counts as using what it holds. After that, a store that does not
 /// hand something over cannot keep the others from accepting it at a risk.

@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use ledger::{ChainBalance, Fact, LaneId, Seq, StoreId, balance_changes};
+use ledger::{ChainBalance, Fact, Freeze, HEAD_OFFICE, LaneId, Seq, StoreId, balance_changes};
 use model::BearerCode;
 use money::Money;
+use wire::HqTopic;
 
 use super::{AMOUNT_MAX, NAME_BYTES_MAX, balances, is_storable, lock_names};
 use crate::health::printable;
@@ -80,8 +81,64 @@ fn describe(balance: &str, gained: i64) -> Option<String> {
     Some(printable(&text, NAME_BYTES_MAX))
 }
 
-/// Keeps the gains from leaving the store, recalls the gift cards that have already left it, and records an
-/// incident. Repeating this replaces the lane's earlier repudiation.
+/// The amounts of one gift card that concern its freeze in one store, in minor units.
+#[derive(Default)]
+struct CardFreeze {
+    repudiated: i64,
+    /// The cumulative amounts that were sent to the store.
+    frozen: i64,
+    thawed: i64,
+}
+
+/// Sends `store` the transfers after which exactly the repudiated value of its gift cards is frozen there.
+fn send_freezes(tx: &Tx<'_>, store: StoreId) -> Result<()> {
+    let mut cards = BTreeMap::<String, CardFreeze>::new();
+
+    let sql = "SELECT balance, gained FROM repudiated_gain WHERE store = $1";
+    for (balance, gained) in tx.fetch::<(String, i64)>(sql, params![store])? {
+        if let Some(ChainBalance::GiftCard { .. }) = ChainBalance::parse(&balance) {
+            let card = cards.entry(balance).or_default();
+            card.repudiated = card.repudiated.saturating_add(gained).min(AMOUNT_MAX);
+        }
+    }
+
+    // After head office was restored from a backup, the store's journal may have the higher totals.
+    let sql = "SELECT balance, released, journaled_received FROM transfer
+               WHERE receiver = $1 AND sender = $2 AND substr(balance, 1, 5) <> 'once/'";
+    let earlier: Vec<(String, i64, i64)> = tx.fetch(sql, params![store, HEAD_OFFICE])?;
+    for (name, released, journaled) in earlier {
+        let total = released.max(journaled);
+        match Freeze::parse(&name) {
+            Some(Freeze::Frozen(card)) => cards.entry(card.to_owned()).or_default().frozen = total,
+            Some(Freeze::Thawed(card)) => cards.entry(card.to_owned()).or_default().thawed = total,
+            None => {}
+        }
+    }
+
+    let sql = "INSERT INTO transfer (balance, receiver, sender, sent, released, is_wanted)
+               VALUES ($1, $2, $3, $4, $4, 1)
+               ON CONFLICT (balance, receiver, sender)
+               DO UPDATE SET sent = excluded.sent, released = excluded.released, is_wanted = 1";
+    for (balance, card) in &cards {
+        let frozen = card.frozen.max(card.thawed.saturating_add(card.repudiated));
+        let thawed = frozen - card.repudiated;
+        for (freeze, total) in [
+            (Freeze::Frozen(balance), frozen),
+            (Freeze::Thawed(balance), thawed),
+        ] {
+            let name = freeze.to_string();
+            if total > 0 {
+                tx.execute(sql, params![name, store, HEAD_OFFICE, total])?;
+            }
+        }
+    }
+
+    tx.signal(store, HqTopic::Balances)?;
+    Ok(())
+}
+
+/// Keeps the gains from leaving the store, freezes the gift cards there, recalls those that have left it, and records
+/// an incident. Repeating this replaces the lane's earlier repudiation.
 pub(super) fn freeze(
     tx: &Tx<'_>,
     store: StoreId,
@@ -107,6 +164,8 @@ pub(super) fn freeze(
         }
         listed.extend(describe(balance, *gained));
     }
+    send_freezes(tx, store)?;
+
     if listed.is_empty() {
         return Ok(());
     }
