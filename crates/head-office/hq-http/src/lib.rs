@@ -14,7 +14,6 @@ mod signature;
 mod tls;
 mod token;
 mod totp;
-mod webhook;
 
 pub use address::{HqAddress, HqAddressError};
 pub use alerts::send_alert;
@@ -30,7 +29,6 @@ pub use server::{
 pub use signature::{RequestLine, RequestSigner};
 pub use tls::{CertificateFingerprint, TlsError, TlsMode};
 pub use totp::totp_code;
-pub use webhook::{AdyenWebhook, WebhookKeys};
 
 /// The file in head office's data directory that holds the admin token.
 pub const ADMIN_TOKEN_FILE: &str = "admin-token";

@@ -30,6 +30,10 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a response may pause. Its total time is not limited, so that it can cross a slow line.
 const READ_TIMEOUT: Duration = Duration::from_secs(20);
 
+/// How long a connection is kept for another request. Head office closes it a little later, and a request that was sent
+/// at that moment would fail.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(37);
+
 /// The maximum number of characters to show when an error response is not in head office's JSON format.
 const SHOWN_CHARS_MAX: usize = 200;
 
@@ -55,7 +59,7 @@ impl HttpHqLink {
         address: &HqAddress,
         secret_key: &[u8],
     ) -> LinkResult<HttpHqLink> {
-        let client = client.build();
+        let client = client.pool_idle_timeout(IDLE_TIMEOUT).build();
         Ok(HttpHqLink {
             client: client.map_err(|error| refused(error_chain(&error)))?,
             address: address.clone(),
@@ -285,8 +289,9 @@ impl HqLink for HttpHqLink {
         store: StoreId,
         request: wire::HqStockRequest,
     ) -> LinkResult<wire::HqStockResponse> {
-        self.post(&format!("v1/stores/{store}/stock"), &request)
-            .await
+        let body = wire::encode_request(&request).map_err(refused)?;
+        let path = format!("v1/stores/{store}/stock");
+        self.call(Method::POST, &path, body.into()).await
     }
 
     async fn exchange_photos(

@@ -7,6 +7,7 @@
 mod access;
 mod backups;
 mod books;
+mod budgets;
 mod caller;
 mod card_results;
 mod connections;
@@ -75,8 +76,8 @@ pub(crate) struct AppState {
     /// The address at which stores reach head office: the configured one, or else the one it listens on.
     pub address: Arc<HqAddress>,
     admin_token: Token,
-    adyen_keys: Option<crate::WebhookKeys>,
-    body_budget: Arc<limits::BodyBudget>,
+    card_webhook: Option<cards::WebhookVerifier>,
+    budgets: Arc<budgets::Budgets>,
     upload_load: Arc<journals::UploadLoad>,
     hashing: Arc<access::HashingQueue>,
     /// Closed when the server starts to shut down.
@@ -159,7 +160,7 @@ impl<T: Serialize> IntoResponse for Cbor<T> {
 }
 
 fn decode_cbor<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
-    wire::decode(body).map_err(|error| {
+    wire::decode_request(body).map_err(|error| {
         Problem::bad_request(format!(
             "The request cannot be read ({error}). If its sender runs a newer release, upgrade \
              head office."

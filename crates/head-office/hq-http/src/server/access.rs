@@ -15,6 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use super::budgets::Turn;
 use super::{AppState, Caller, JsonResult, PageQuery, Problem, Routes, now_ms, random_bytes};
 use crate::totp;
 
@@ -28,8 +29,6 @@ pub(super) struct HashingQueue {
     turn: Arc<Semaphore>,
 }
 
-type Turn = [OwnedSemaphorePermit; 2];
-
 impl HashingQueue {
     pub fn new() -> HashingQueue {
         HashingQueue {
@@ -39,10 +38,16 @@ impl HashingQueue {
     }
 
     async fn wait_for_turn(&self) -> Result<Turn, Problem> {
-        let place = self.places.clone().try_acquire_owned();
-        let place = place.map_err(|_| Problem::busy())?;
         let turn = self.turn.clone().acquire_owned().await;
-        Ok([place, turn.map_err(Problem::internal)?])
+        turn.map_err(Problem::internal)
+    }
+
+    /// Limits the strangers in the queue.
+    fn take_place(&self) -> Result<OwnedSemaphorePermit, Problem> {
+        self.places
+            .clone()
+            .try_acquire_owned()
+            .map_err(|_| Problem::busy())
     }
 }
 
@@ -205,6 +210,7 @@ pub(super) async fn start_session(
                        again with a new code. After five failures, wait for up to 15 minutes.";
         Problem::new(StatusCode::UNAUTHORIZED, message)
     };
+    let _place = state.hashing.take_place()?;
     // Taking the turn first also limits the rate at which strangers can cause writes.
     let turn = state.hashing.wait_for_turn().await?;
     let credentials = state.hq.begin_sign_in(name.clone(), now_ms()).await?;

@@ -3,6 +3,7 @@
 use axum::extract::{Path, Request, State};
 use axum::routing::{get, post};
 
+use super::limits::Admission;
 use super::signed::verify_headers;
 use super::{AppState, Cbor, CborResult, Problem, Routes, SignedRequest};
 
@@ -22,21 +23,29 @@ async fn write(
     Ok(Cbor(written.await?))
 }
 
-async fn list(State(state): State<AppState>, request: Request) -> CborResult<Vec<String>> {
+async fn list(
+    State(state): State<AppState>,
+    admission: Admission,
+    request: Request,
+) -> CborResult<Vec<String>> {
     let vault = verify_headers(&request)?.peer;
     let after = request
         .uri()
         .query()
         .and_then(|query| query.strip_prefix("after="));
     let after = after.unwrap_or_default().to_owned();
+
+    let _turn = admission.turn().await;
     Ok(Cbor(state.hq.backup_blob_names(vault, after).await?))
 }
 
 async fn read(
     State(state): State<AppState>,
     Path(name): Path<String>,
+    admission: Admission,
     request: Request,
 ) -> Result<Vec<u8>, Problem> {
     let vault = verify_headers(&request)?.peer;
+    let _turn = admission.turn().await;
     Ok(state.hq.backup_blob(vault, name).await?)
 }

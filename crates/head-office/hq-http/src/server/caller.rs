@@ -9,6 +9,8 @@ use axum::middleware::Next;
 use axum::response::Response;
 use ledger::StoreId;
 
+use super::budgets::Party;
+use super::limits::Admission;
 use super::{AppState, Problem, now_ms};
 use crate::ADMIN_TOKEN_FILE;
 
@@ -61,6 +63,10 @@ pub(super) async fn authorize(
 ) -> Result<Response, Problem> {
     let caller = authenticate(&guard.state, request.headers()).await?;
     hq::require_access(&caller.actor, guard.access)?;
+
+    let admission = Admission::of(request.extensions())?;
+    admission.identify(Party::Operator(caller.token.clone()))?;
+    let _turn = admission.turn().await;
 
     request.extensions_mut().insert(caller);
     Ok(next.run(request).await)

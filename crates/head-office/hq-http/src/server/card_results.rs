@@ -1,4 +1,4 @@
-//! The webhook at which Adyen reports the results of card payments.
+//! The webhook at which a card provider reports the results of card payments.
 
 use std::time::Duration;
 
@@ -7,36 +7,36 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::NoContent;
 
+use super::limits::Admission;
 use super::{AppState, Problem, Routes, now_ms};
-use crate::AdyenWebhook;
 
-/// A merchant can have Adyen add many fields to each event.
+/// A merchant can have the provider add many fields to each event.
 const WEBHOOK_BYTES_MAX: usize = 64 * 1024;
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(3600);
 
 pub(crate) fn routes(routes: &mut Routes) {
-    routes.post_without_token(
-        "/v1/webhooks/adyen",
-        WEBHOOK_BYTES_MAX,
-        "Take a standard webhook that Adyen has signed, for the results of offline card payments.",
-        receive,
-    );
+    for webhook in card_providers::webhooks() {
+        let summary = "Take a webhook that the card provider has signed, for the results of offline card payments.";
+        routes.post_without_token(webhook.path, WEBHOOK_BYTES_MAX, summary, receive);
+    }
     routes.every("expire card results", EXPIRY_INTERVAL, |state| async move {
         state.hq.expire_card_results(now_ms()).await
     });
 }
 
-/// Responds only once the results are on disk, because Adyen repeats a webhook only until it is accepted.
+/// Responds only once the results are on disk, because a provider repeats a webhook only until it is accepted.
 async fn receive(
     State(state): State<AppState>,
-    Json(webhook): Json<AdyenWebhook>,
+    admission: Admission,
+    Json(webhook): Json<serde_json::Value>,
 ) -> Result<NoContent, Problem> {
-    let Some(results) = state.adyen_keys.and_then(|keys| keys.verify(webhook)) else {
-        let message = "The webhook's signature is not valid. Start head office with --adyen-key, and \
+    let Some(results) = state.card_webhook.and_then(|verify| verify(webhook)) else {
+        let message = "The webhook's signature is not valid. Start head office with --webhook-key, and \
                        give it this webhook's HMAC key.";
         return Err(Problem::new(StatusCode::UNAUTHORIZED, message));
     };
 
+    let _turn = admission.turn().await;
     state.hq.record_card_results(results, now_ms()).await?;
     Ok(NoContent)
 }

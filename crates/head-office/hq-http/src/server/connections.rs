@@ -1,9 +1,9 @@
 //! Accepts connections, and keeps their number below the open-file limit.
 //!
-//! A connection is either *working*, while head office handles its request, or *waiting* for its client: for
-//! a handshake, headers, a body, or the next request. When all slots are taken, a new connection evicts one that
-//! has been waiting for a long time, so clients that send slowly or not at all cannot lock others out. Some slots
-//! are never given to working connections, so that there is one to evict.
+//! A connection is *working* while head office handles an authenticated request, and otherwise *waiting*: for a
+//! handshake, headers, a body or the next request, or for its client to read. When all slots are taken, a new connection
+//! evicts one that has been waiting for a long time, so clients that are slow or unknown cannot lock others out. The
+//! [budgets](super::budgets) limit the working connections, so that there is one to evict.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,6 +16,7 @@ use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use parking_lot::Mutex;
+use prometheus_client::metrics::counter::Counter;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, Semaphore};
@@ -42,7 +43,7 @@ pub(super) fn fit_open_file_limit(wanted: usize) -> usize {
 struct Slot {
     /// The position in the queue for eviction, or `None` while the connection is working.
     waiting_since: Option<u64>,
-    /// Whether an authenticated request has succeeded on this connection.
+    /// Whether a request on this connection has been authenticated.
     is_known: bool,
     evicted: Arc<Notify>,
 }
@@ -57,16 +58,13 @@ struct Table {
     /// The ids of the waiting connections by queue position.
     strangers: BTreeMap<u64, u64>,
     known: BTreeMap<u64, u64>,
+    evictions: Counter,
 }
 
 impl Table {
     /// Returns the number of slots that are left for new connections.
     fn reserve(&self) -> usize {
         self.capacity.div_ceil(8)
-    }
-
-    fn working(&self) -> usize {
-        self.slots.len() - self.strangers.len() - self.known.len()
     }
 
     fn dequeue(&mut self, id: u64) {
@@ -106,7 +104,12 @@ impl Table {
             &self.known
         };
         let oldest = queue.values().next().copied();
-        let slot = oldest.and_then(|id| self.remove(id));
+        oldest.is_some_and(|id| self.close(id))
+    }
+
+    fn close(&mut self, id: u64) -> bool {
+        let slot = self.remove(id);
+        self.evictions.inc_by(u64::from(slot.is_some()));
         slot.inspect(|slot| slot.evicted.notify_one()).is_some()
     }
 }
@@ -134,14 +137,13 @@ impl Connection {
         Connection { id, table }
     }
 
-    /// Protects the connection from eviction. Returns false if too many connections are working already.
-    pub fn try_work(&self) -> bool {
+    /// Protects the connection from eviction, because its request has been authenticated.
+    pub fn work(&self) {
         let mut table = self.table.lock();
-        let has_room = table.working() + table.reserve() < table.capacity;
-        if has_room {
-            table.dequeue(self.id);
+        table.dequeue(self.id);
+        if let Some(slot) = table.slots.get_mut(&self.id) {
+            slot.is_known = true;
         }
-        has_room
     }
 
     /// Makes the connection the last in the queue for eviction.
@@ -149,9 +151,12 @@ impl Connection {
         self.table.lock().enqueue(self.id);
     }
 
-    pub fn mark_known(&self) {
-        if let Some(slot) = self.table.lock().slots.get_mut(&self.id) {
-            slot.is_known = true;
+    /// Closes the connection unless it is working. Returns whether it is closed.
+    pub fn evict_if_waiting(&self) -> bool {
+        let mut table = self.table.lock();
+        match table.slots.get(&self.id) {
+            Some(slot) => slot.waiting_since.is_some() && table.close(self.id),
+            None => true,
         }
     }
 }
@@ -189,6 +194,7 @@ impl Acceptor {
     async fn accept(&self, listener: TcpListener, tasks: &mut JoinSet<()>) {
         let table = Arc::new(Mutex::new(Table {
             capacity: self.connections_max,
+            evictions: self.state.metrics.evictions.clone(),
             ..Table::default()
         }));
         let sockets = Arc::new(Semaphore::new(self.connections_max));
@@ -202,8 +208,8 @@ impl Acceptor {
                 }
             };
             while tasks.try_join_next().is_some() {}
-            if sockets.available_permits() == 0 && table.lock().evict() {
-                self.state.metrics.evictions.inc();
+            if sockets.available_permits() == 0 {
+                table.lock().evict();
             }
             // The permit is released only after the evicted socket has been closed.
             let Ok(permit) = sockets.clone().acquire_owned().await else {
@@ -262,6 +268,8 @@ impl Acceptor {
                 .timer(TokioTimer::new())
                 .header_read_timeout(self.header_timeout)
                 .max_buf_size(BUFFER_BYTES_MAX)
+                // Otherwise hyper may copy a response, and its memory would no longer be counted.
+                .writev(true)
                 .serve_connection(TokioIo::new(stream), service),
         );
         let result = tokio::select! {

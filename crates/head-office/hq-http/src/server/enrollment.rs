@@ -2,8 +2,8 @@
 
 use admin::{Access, Permit};
 use axum::Json;
-use axum::extract::{Path, Query, Request, State};
-use axum::http::header::{CONTENT_LENGTH, TRANSFER_ENCODING};
+use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
+
 use axum::response::NoContent;
 use axum::routing::post;
 use hq::{EnrollmentOffer, LaneKeySummary, Paged};
@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::{HqEnrollRequest, HqEnrolled};
 
-use super::limits::SMALL_BODY_BYTES;
+use super::limits::{Admission, SMALL_BODY_BYTES};
 use super::signed::{read_body, verify_headers};
 use super::{
     AppState, Caller, Cbor, CborResult, JsonResult, Problem, Routes, SignedRequest, decode_cbor,
@@ -61,7 +61,11 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/enrollment", post(enroll));
     routes.lane("/v1/stores/{store}/keys", post(report_lanes));
     routes.lane("/v1/stores/{store}/cancellation", post(cancel));
-    routes.lane("/v1/stores/{store}/certificates", post(accept_certificate));
+    let small = DefaultBodyLimit::max(SMALL_BODY_BYTES);
+    routes.lane(
+        "/v1/stores/{store}/certificates",
+        post(accept_certificate).layer(small),
+    );
     routes.post(
         "/v1/enrollment-codes",
         Permit::Manage,
@@ -93,16 +97,20 @@ async fn enroll(
     State(state): State<AppState>,
     Path(store): Path<StoreId>,
     Query(query): Query<CodeQuery>,
+    admission: Admission,
     request: Request,
 ) -> CborResult<HqEnrolled> {
     let signature = verify_headers(&request)?;
     let hash = hex::FromHex::from_hex(query.code)
         .map_err(|_| Problem::bad_request("The code's hash must have 64 hexadecimal digits."))?;
     state.hq.check_enrollment_code(hash).await?;
+
     let request: HqEnrollRequest = decode_cbor(&read_body(request, &signature).await?)?;
     if request.profile.store != store {
         return Err(Problem::bad_request("The path names another store."));
     }
+
+    let _turn = admission.turn().await;
     let enrolled = state.hq.enroll(&signature.peer, request, now_ms()).await?;
     Ok(Cbor(enrolled))
 }
@@ -111,19 +119,13 @@ async fn enroll(
 async fn accept_certificate(
     State(state): State<AppState>,
     Path(store): Path<StoreId>,
+    admission: Admission,
     request: Request,
 ) -> CborResult<()> {
-    // The sender is not trusted yet, so it must not reserve any of the store's memory.
-    let declared = request.headers().get(CONTENT_LENGTH);
-    let bytes = declared.and_then(|value| value.to_str().ok()?.parse::<usize>().ok());
-    let is_chunked = request.headers().contains_key(TRANSFER_ENCODING);
-    if is_chunked || bytes.is_none_or(|bytes| bytes > SMALL_BODY_BYTES) {
-        return Err(Problem::too_large());
-    }
-
     let signature = verify_headers(&request)?;
     let certificate: Certificate = decode_cbor(&read_body(request, &signature).await?)?;
 
+    let _turn = admission.turn().await;
     let accepted = state
         .hq
         .accept_certificate(store, &signature.peer, certificate, now_ms());

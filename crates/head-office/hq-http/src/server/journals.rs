@@ -126,7 +126,7 @@ async fn upload(State(state): State<AppState>, request: SignedRequest) -> CborRe
         .await
         .map_err(|_| HqError::Closed)?;
     let ingest = async move {
-        let _memory = memory;
+        let _held = (memory, request.turn);
         let keys = state.hq.journal_keys(&batch).await?;
         let batch = if bytes <= INLINE_BYTES_MAX {
             PreparedBatch::new(batch, &keys)?
@@ -143,7 +143,7 @@ async fn upload(State(state): State<AppState>, request: SignedRequest) -> CborRe
         state.metrics.entries.inc_by(count as u64);
         Ok::<_, HqError>(ack)
     };
-    // The task keeps the memory reserved even if the lane disconnects.
+    // The task keeps the memory and the turn even if the lane disconnects.
     let ack = tokio::spawn(ingest).await.map_err(|_| HqError::Closed)??;
     Ok(Cbor(ack))
 }

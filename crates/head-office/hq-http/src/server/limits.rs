@@ -1,33 +1,31 @@
-//! Limits the number of requests in progress, their duration, and the memory for their bodies.
+//! Charges each request to its caller's [budget](super::budgets), and limits its duration.
 //!
-//! Memory for a body is reserved when a handler first reads it. That is after the request has been authenticated
-//! from its headers, and before any of the body is read. A store has a limited share, so that one stolen key
-//! cannot take the whole budget.
+//! A request is a stranger's until its headers have authenticated it, which happens before any of its body is read.
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::Extension;
 use axum::body::{Body, BodyDataStream, Bytes, HttpBody};
-use axum::extract::{Request, State};
-use axum::http::StatusCode;
-use axum::http::header::CONNECTION;
+use axum::extract::{FromRequestParts, Request, State};
+use axum::http::header::{CONNECTION, EXPECT};
+use axum::http::request::Parts;
+use axum::http::{Extensions, HeaderValue, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
-use ledger::StoreId;
-use parking_lot::Mutex;
+use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 use wire::MESSAGE_BYTES_MAX;
 
+use super::budgets::{Budget, Budgets, Holding, Party, Place, Turn};
 use super::connections::Connection;
-use super::{AppState, DESCRIPTION_PATH, Problem};
+use super::{AppState, Problem};
 
-const BODY_BYTES_MAX: usize = 64 * 1024 * 1024;
-const SHARE_BYTES_MAX: usize = BODY_BYTES_MAX / 4;
-/// A body up to this size needs no reservation, so sales and heartbeats arrive while large uploads wait.
+/// A body up to this size is not counted, so sales and heartbeats arrive while large uploads are refused.
 pub(super) const SMALL_BODY_BYTES: usize = 4 * 1024;
+/// The memory for a piece of a body besides its bytes.
+const CHUNK_OVERHEAD_BYTES: usize = 64;
 
 /// The timeout for a request with a short body. It is longer than a long poll.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -35,91 +33,163 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 const BODY_PAUSE_MAX: Duration = Duration::from_secs(30);
 /// The minimum rate is low so that slow lines work.
 const BYTES_PER_SECOND_MIN: usize = 1_000;
+/// How long the body of a postponed request is discarded before its connection is closed.
+const DISCARD_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The bytes reserved by each store. All requests that name no store share the key `None`.
-pub(super) type BodyBudget = Mutex<BTreeMap<Option<StoreId>, usize>>;
+/// A request's claim on a budget. Every request carries it as an extension.
+#[derive(Clone)]
+pub(super) struct Admission(Arc<Admitted>);
 
-/// The state that a request shares with its body. Dropping it releases the reservation.
-struct Admission {
-    state: AppState,
+struct Admitted {
+    budgets: Arc<Budgets>,
     connection: Connection,
-    store: Option<StoreId>,
-    /// The declared length of the body, or the maximum if there is none.
-    bytes: usize,
-    reserved: OnceLock<()>,
+    caller: OnceLock<(Arc<Budget>, Place)>,
+    body: Mutex<IncomingBody>,
     /// The reason why the body was cut off. It replaces the handler's response.
     refusal: OnceLock<Problem>,
 }
 
-impl Admission {
-    fn reserve(&self) -> Result<(), Problem> {
-        if self.bytes <= SMALL_BODY_BYTES || self.reserved.get().is_some() {
-            return Ok(());
-        }
-        let mut shares = self.state.body_budget.lock();
-        let share = shares.get(&self.store).unwrap_or(&0) + self.bytes;
-        if share > SHARE_BYTES_MAX || shares.values().sum::<usize>() + self.bytes > BODY_BYTES_MAX {
-            return Err(Problem::busy());
-        }
-        shares.insert(self.store, share);
-        self.state.metrics.body_bytes.inc_by(self.bytes as i64);
-        self.reserved.get_or_init(|| ());
-        Ok(())
-    }
-}
-
-impl Drop for Admission {
-    fn drop(&mut self) {
-        if self.reserved.get().is_none() {
-            return;
-        }
-        let mut shares = self.state.body_budget.lock();
-        let share = shares.remove(&self.store).unwrap_or(0);
-        if share > self.bytes {
-            shares.insert(self.store, share - self.bytes);
-        }
-        self.state.metrics.body_bytes.dec_by(self.bytes as i64);
-    }
-}
-
-struct BodyReader {
-    admission: Arc<Admission>,
+struct IncomingBody {
     chunks: BodyDataStream,
     /// The time by which the next chunk must arrive to keep up with the minimum rate.
     due: Instant,
+    /// The memory that the chunks have taken so far.
+    bytes: usize,
+    holding: Option<Holding>,
 }
 
-impl BodyReader {
-    async fn next_chunk(&mut self) -> Result<Option<Bytes>, Problem> {
-        self.admission.reserve()?;
-        self.admission.connection.wait();
-        let deadline = self.due.min(Instant::now() + BODY_PAUSE_MAX);
-        let chunk = timeout_at(deadline, self.chunks.next()).await;
+impl Admission {
+    pub fn of(extensions: &Extensions) -> Result<Admission, Problem> {
+        let admission = extensions.get::<Admission>().cloned();
+        admission.ok_or_else(|| Problem::internal("a route lacks its limits"))
+    }
+
+    /// Moves the request from the strangers' budget to that of the caller who has authenticated it.
+    pub fn identify(&self, party: Party) -> Result<(), Problem> {
+        let entered = self.0.budgets.enter(party)?;
+        let is_first = self.0.caller.set(entered).is_ok();
+        debug_assert!(is_first, "a request has one caller");
+
+        self.0.connection.work();
+        Ok(())
+    }
+
+    /// Waits for one of the caller's turns. A stranger must not hold one while their body arrives.
+    pub async fn turn(&self) -> Turn {
+        self.budget().turn().await
+    }
+
+    fn budget(&self) -> &Arc<Budget> {
+        match self.0.caller.get() {
+            Some((budget, _)) => budget,
+            None => &self.0.budgets.strangers,
+        }
+    }
+
+    fn hold(&self) -> Holding {
+        Holding::new(self.budget().clone(), self.0.connection.clone())
+    }
+
+    async fn next_chunk(&self) -> Result<Option<Bytes>, Problem> {
+        let mut body = self.0.body.lock().await;
+        self.0.connection.wait();
+
+        let deadline = body.due.min(Instant::now() + BODY_PAUSE_MAX);
+        let chunk = timeout_at(deadline, body.chunks.next()).await;
         let chunk = chunk
             .map_err(|_| timed_out())?
             .transpose()
             .map_err(|error| {
                 Problem::bad_request(format!("The request was cut off ({error}): send it again."))
             })?;
-        match &chunk {
-            Some(chunk) => self.due += transfer_time(chunk.len()),
-            None if self.admission.connection.try_work() => {}
-            None => return Err(Problem::busy()),
+        let Some(chunk) = chunk else {
+            if self.0.caller.get().is_some() {
+                self.0.connection.work();
+            }
+            return Ok(None);
+        };
+
+        body.due += transfer_time(chunk.len());
+        body.bytes += chunk.len() + CHUNK_OVERHEAD_BYTES;
+        let total = body.bytes;
+        if total > SMALL_BODY_BYTES {
+            body.holding
+                .get_or_insert_with(|| self.hold())
+                .receive(total)?;
         }
-        Ok(chunk)
+
+        // Even a chunk of one byte would keep the connection's whole buffer alive.
+        Ok(Some(Bytes::copy_from_slice(&chunk)))
     }
 
     fn into_body(self) -> Body {
-        let chunks = futures::stream::try_unfold(self, |mut reader| async move {
-            match reader.next_chunk().await {
-                Ok(chunk) => Ok(chunk.map(|chunk| (chunk, reader))),
+        let chunks = futures::stream::try_unfold(self, |admission| async move {
+            match admission.next_chunk().await {
+                Ok(chunk) => Ok(chunk.map(|chunk| (chunk, admission))),
                 Err(problem) => {
-                    reader.admission.refusal.get_or_init(|| problem);
+                    admission.0.refusal.get_or_init(|| problem);
                     Err(std::io::Error::other("the body was refused"))
                 }
             }
         });
         Body::from_stream(chunks)
+    }
+
+    /// Reads the rest of the body without keeping it, and returns whether it has ended.
+    async fn discard_body(&self) -> bool {
+        let mut body = self.0.body.lock().await;
+        body.holding = None;
+
+        let discard = async { while let Some(Ok(_)) = body.chunks.next().await {} };
+        timeout(DISCARD_TIMEOUT, discard).await.is_ok()
+    }
+
+    /// Counts a large response against the caller's memory until it has been sent.
+    async fn charge(&self, response: Response) -> Response {
+        let length = response.body().size_hint().exact();
+        if length.is_none_or(|length| length <= SMALL_BODY_BYTES as u64) {
+            return response;
+        }
+
+        let (parts, body) = response.into_parts();
+        let bytes = match axum::body::to_bytes(body, usize::MAX).await {
+            Ok(bytes) => bytes,
+            Err(error) => return Problem::internal(error).into_response(),
+        };
+
+        self.0.body.lock().await.holding = None;
+
+        // The work is done, so even a response that exceeds the budget by itself is sent.
+        let mut holding = self.hold();
+        holding.grow_to(bytes.len());
+        let unsent = Bytes::from_owner(Unsent {
+            bytes,
+            _holding: holding,
+        });
+        Response::from_parts(parts, Body::from(unsent))
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Admission {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Admission, Problem> {
+        Admission::of(&parts.extensions)
+    }
+}
+
+impl openapi::DescribeRequest for Admission {
+    fn describe(_: &mut openapi::Operation<'_>) {}
+}
+
+struct Unsent {
+    bytes: Bytes,
+    _holding: Holding,
+}
+
+impl AsRef<[u8]> for Unsent {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
     }
 }
 
@@ -130,44 +200,50 @@ pub(super) async fn admit(
     request: Request,
     next: Next,
 ) -> Response {
-    if !connection.try_work() {
-        return refuse(Problem::busy());
-    }
-    let path = request.uri().path();
-    let is_authenticated = path.starts_with("/v1/") && path != DESCRIPTION_PATH;
-    let store = path.strip_prefix("/v1/stores/");
-    let declared = request.body().size_hint().exact();
+    connection.wait();
+
+    let (mut parts, body) = request.into_parts();
+    let declared = body.size_hint().exact();
     let declared = declared.and_then(|bytes| usize::try_from(bytes).ok());
-    let admission = Arc::new(Admission {
-        state,
-        connection,
-        store: store.and_then(|rest| rest.split('/').next()?.parse().ok()),
-        bytes: declared.unwrap_or(usize::MAX).min(MESSAGE_BYTES_MAX),
-        reserved: OnceLock::new(),
-        refusal: OnceLock::new(),
-    });
-    let request = request.map(|body| {
-        let reader = BodyReader {
-            admission: admission.clone(),
+    let limit =
+        REQUEST_TIMEOUT + transfer_time(declared.unwrap_or(usize::MAX).min(MESSAGE_BYTES_MAX));
+    let awaits_continue = parts.headers.contains_key(EXPECT);
+
+    let admission = Admission(Arc::new(Admitted {
+        budgets: state.budgets,
+        connection: connection.clone(),
+        caller: OnceLock::new(),
+        body: Mutex::new(IncomingBody {
             chunks: body.into_data_stream(),
             due: Instant::now() + BODY_PAUSE_MAX,
-        };
-        reader.into_body()
-    });
-    let limit = REQUEST_TIMEOUT + transfer_time(admission.bytes);
-    let response = match (
-        timeout(limit, next.run(request)).await,
-        admission.refusal.get(),
-    ) {
-        (_, Some(problem)) => refuse(problem.clone()),
+            bytes: 0,
+            holding: None,
+        }),
+        refusal: OnceLock::new(),
+    }));
+    parts.extensions.insert(admission.clone());
+    let request = Request::from_parts(parts, admission.clone().into_body());
+
+    let response = timeout(limit, next.run(request)).await;
+    let mut response = match (response, admission.0.refusal.get()) {
+        (_, Some(problem)) => problem.clone().into_response(),
         (Ok(response), None) => response,
-        (Err(_), None) => refuse(timed_out()),
+        (Err(_), None) => timed_out().into_response(),
     };
-    if is_authenticated && response.status().is_success() {
-        admission.connection.mark_known();
+    connection.wait();
+
+    // A client that is still sending would see a closed connection, and not the request to come back later.
+    let is_usable = match response.status() {
+        StatusCode::SERVICE_UNAVAILABLE => !awaits_continue && admission.discard_body().await,
+        StatusCode::REQUEST_TIMEOUT => false,
+        _ => true,
+    };
+    if !is_usable {
+        response
+            .headers_mut()
+            .insert(CONNECTION, HeaderValue::from_static("close"));
     }
-    admission.connection.wait();
-    response
+    admission.charge(response).await
 }
 
 fn transfer_time(bytes: usize) -> Duration {
@@ -177,9 +253,4 @@ fn transfer_time(bytes: usize) -> Duration {
 fn timed_out() -> Problem {
     let message = "The request took too long: send it again.";
     Problem::new(StatusCode::REQUEST_TIMEOUT, message)
-}
-
-/// Responds and closes the connection, on which the rest of the body may still be arriving.
-fn refuse(problem: Problem) -> Response {
-    ([(CONNECTION, "close")], problem).into_response()
 }

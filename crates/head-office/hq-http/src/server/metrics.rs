@@ -17,6 +17,7 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use serde_json::{Value, json};
 
+use super::limits::Admission;
 use super::{AppState, JsonResult, Problem, Routes};
 
 const READY_TIMEOUT: Duration = Duration::from_secs(2);
@@ -68,7 +69,7 @@ impl Metrics {
         );
         registry.register(
             "body_bytes",
-            "Memory reserved for request bodies",
+            "Memory for large request bodies and unsent responses",
             metrics.body_bytes.clone(),
         );
         registry.register("requests", "Requests answered", metrics.requests.clone());
@@ -121,8 +122,13 @@ async fn metrics(State(state): State<AppState>) -> Result<Response, Problem> {
     Ok(([(CONTENT_TYPE, content_type)], text).into_response())
 }
 
-async fn ready(State(state): State<AppState>) -> JsonResult<Value> {
-    match tokio::time::timeout(READY_TIMEOUT, state.hq.check_database()).await {
+async fn ready(State(state): State<AppState>, admission: Admission) -> JsonResult<Value> {
+    let check = async {
+        let _turn = admission.turn().await;
+        state.hq.check_database().await
+    };
+
+    match tokio::time::timeout(READY_TIMEOUT, check).await {
         Ok(Ok(())) => Ok(Json(json!({ "ok": true }))),
         _ => Err(Problem::new(
             StatusCode::SERVICE_UNAVAILABLE,

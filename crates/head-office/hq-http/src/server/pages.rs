@@ -5,13 +5,16 @@ use std::net::SocketAddr;
 use admin::Actor;
 use axum::Router;
 use axum::extract::Request;
-use axum::response::IntoResponse;
+use axum::http::Extensions;
+use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, any};
 use hq::{AlertDestination, HeadOffice, HqError, IssuedHqToken, OperatorAccount};
 use hyper::service::Service;
 use hyper_util::service::TowerToHyperService;
 
-use super::{AddedUser, AppState, Problem, access, health};
+use super::budgets::Party;
+use super::limits::Admission;
+use super::{AddedUser, AppState, Problem, access, health, now_ms};
 use crate::HqAddress;
 
 /// Builds the router for all paths that are not part of the API.
@@ -41,6 +44,17 @@ impl HqServices {
     /// Completes when the server starts to shut down.
     pub async fn stopping(&self) {
         self.0.stopping().await;
+    }
+
+    /// Charges a page's request to the session with this secret, if there is one, instead of to strangers.
+    pub async fn identify(&self, extensions: &Extensions, secret: &str) -> Result<(), Response> {
+        let identify = async {
+            match self.hq().find_token(secret, now_ms()).await? {
+                Some(token) => Admission::of(extensions)?.identify(Party::Operator(Some(token.id))),
+                None => Ok(()),
+            }
+        };
+        identify.await.map_err(IntoResponse::into_response)
     }
 
     /// Checks an operator's password and one-time code, and starts a session.

@@ -14,6 +14,8 @@ use axum::response::Response;
 use hq::HqError;
 use ledger::{LaneId, StoreId};
 
+use super::budgets::{Party, Turn};
+use super::limits::Admission;
 use super::{AppState, Problem, now_ms, parse_id};
 use crate::signature::{RequestLine, SignatureError, VerifiedSignature};
 
@@ -30,6 +32,8 @@ pub(crate) struct SignedRequest {
     /// The lane's key.
     pub peer: String,
     pub body: Bytes,
+    /// A handler that waits for something other than its own work must drop this first.
+    pub turn: Turn,
 }
 
 /// A key that was found to speak for a store.
@@ -93,16 +97,22 @@ impl FromRequest<AppState> for SignedRequest {
         let at = Instant::now();
         let lane = state.hq.authenticate_lane(store, &peer).await?;
         let key = slot.0.get_or_init(|| CheckedKey { store, peer, at });
+
+        let admission = Admission::of(request.extensions())?;
+        admission.identify(Party::Store(store))?;
         if !may_repeat {
+            let _turn = admission.turn().await;
             state
                 .hq
                 .record_request(store, signature.request_id, signature.expires_ms, now_ms())
                 .await?;
         }
         let body = read_body(request, &signature).await?;
+        let turn = admission.turn().await;
         key.check_again(state).await?;
 
         Ok(SignedRequest {
+            turn,
             hq: state.hq.clone(),
             store,
             lane,

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::access::HashingQueue;
+use super::budgets::Budgets;
 use super::connections::{Acceptor, fit_open_file_limit};
 use super::metrics::Metrics;
 use super::{AppState, HqPages, application};
@@ -43,8 +44,8 @@ pub struct HqConfig {
     pub connections_max: usize,
     /// How long a connection may take to send a request's headers, including idle time before them.
     pub header_timeout: Duration,
-    /// The keys with which Adyen signs its webhooks. Without them, every webhook is refused.
-    pub adyen_keys: Option<crate::WebhookKeys>,
+    /// Verifies the card provider's webhooks. Without it, every webhook is refused.
+    pub card_webhook: Option<cards::WebhookVerifier>,
     /// The web pages to serve beside the API.
     pub pages: Option<HqPages>,
 }
@@ -62,7 +63,7 @@ impl HqConfig {
             connections_max: HqConfig::CONNECTIONS_MAX_DEFAULT,
             // This is longer than the interval between heartbeats, so that a quiet store keeps its connection.
             header_timeout: Duration::from_secs(40),
-            adyen_keys: None,
+            card_webhook: None,
             pages: None,
         }
     }
@@ -170,15 +171,17 @@ async fn start_server(config: HqConfig) -> Result<RunningHq, ServeError> {
     let operator = OperatorClient::new(&address, &token)?;
     disk.write(ADDRESS_FILE, address.to_string().as_bytes())?;
     let (running, stopped) = watch::channel(());
+    let metrics = Arc::new(Metrics::new());
     let state = AppState {
         hq: opened.hq.clone(),
         signals: Signals::default(),
-        metrics: Arc::new(Metrics::new()),
+        budgets: Arc::new(Budgets::new(connections_max, metrics.body_bytes.clone())),
+        metrics,
         address: Arc::new(public),
         admin_token: Token::new(&token),
-        adyen_keys: config.adyen_keys,
+        card_webhook: config.card_webhook,
         upload_load: Arc::default(),
-        body_budget: Arc::default(),
+
         hashing: Arc::new(HashingQueue::new()),
         running: stopped,
     };

@@ -1,14 +1,14 @@
 //! Tests Adyen's webhook, and a store's requests for its results.
 
-use hq_http::WebhookKeys;
-use model::CardOutcome;
+use adyen::WebhookKeys;
+use model::{CardOutcome, StoreId};
 use money::{Currency, Money};
 use reqwest::Method;
 use serde_json::{Value, json};
 use sync::HqLink;
 use wire::HqReservationRequest;
 
-use crate::office::{STORE, TestHq, now_ms, temp_dir};
+use crate::office::{OTHER, STORE, TestHq, now_ms, temp_dir};
 
 /// The key of the example in Adyen's documentation.
 const KEY: &str = "44782DEF547AAA06C910C43932B1EB0C71FC68D9D0C057550C48EC2ACF6BA056";
@@ -17,7 +17,10 @@ const EVENT: &str = "/notificationItems/0/NotificationRequestItem";
 
 async fn open(dir: tempfile::TempDir) -> TestHq {
     let keys = format!("{OTHER_KEY}\n{KEY}\n").parse().ok();
-    TestHq::open_with(dir, |config| config.adyen_keys = keys).await
+    TestHq::open_with(dir, |config| {
+        config.card_webhook = keys.map(WebhookKeys::into_verifier)
+    })
+    .await
 }
 
 async fn send(office: &TestHq, webhook: &Value) -> u16 {
@@ -26,17 +29,26 @@ async fn send(office: &TestHq, webhook: &Value) -> u16 {
     response.status().as_u16()
 }
 
-async fn outcome(office: &TestHq, reference: &str) -> Option<CardOutcome> {
+/// Returns one of [`STORE`]'s merchant references.
+fn own(name: &str) -> String {
+    model::merchant_reference_prefix(STORE) + name
+}
+
+async fn ask(office: &TestHq, store: StoreId, reference: &str) -> Option<CardOutcome> {
     let request = HqReservationRequest::CardResults(vec![reference.to_owned()]);
-    let link = office.link(STORE).await;
-    let mut response = link.request_reservations(STORE, request).await.unwrap();
+    let link = office.link(store).await;
+    let mut response = link.request_reservations(store, request).await.unwrap();
     response.card_results.pop().map(|result| result.outcome)
 }
 
-fn simulated(reference: &str, declined: Option<&str>) -> Value {
+async fn outcome(office: &TestHq, name: &str) -> Option<CardOutcome> {
+    ask(office, STORE, &own(name)).await
+}
+
+fn simulated(name: &str, declined: Option<&str>) -> Value {
     let keys: WebhookKeys = KEY.parse().unwrap();
     let amount = Money::from_minor(200_000, Currency::USD);
-    json!(keys.simulate(reference, "QFQTPCQ8HXSKGK82", amount, declined))
+    json!(keys.simulate(&own(name), "QFQTPCQ8HXSKGK82", amount, declined))
 }
 
 #[tokio::test]
@@ -70,13 +82,29 @@ async fn adyens_example_is_accepted_unless_a_signed_field_is_changed() {
         };
         assert_eq!(send(&office, &forged).await, 401, "{field}");
     }
-    assert_eq!(outcome(&office, reference).await, None);
+    let sql = "SELECT count(*) FROM card_result";
+    let stored = || office.hq().read(|tx| tx.fetch_one::<i64>(sql, Vec::new()));
+    assert_eq!(stored().await.unwrap(), 0);
 
     assert_eq!(send(&office, &example).await, 204);
-    let Some(CardOutcome::Approved { amount, .. }) = outcome(&office, reference).await else {
+    assert_eq!(stored().await.unwrap(), 1);
+    assert_eq!(
+        ask(&office, STORE, reference).await,
+        None,
+        "a web shop's result"
+    );
+}
+
+#[tokio::test]
+async fn a_store_reads_only_its_own_results() {
+    let office = open(temp_dir()).await;
+    assert_eq!(send(&office, &simulated("A", None)).await, 204);
+
+    let Some(CardOutcome::Approved { amount, .. }) = outcome(&office, "A").await else {
         panic!("the approval was not stored");
     };
-    assert_eq!(amount, Money::from_minor(1130, Currency::EUR));
+    assert_eq!(amount, Money::from_minor(200_000, Currency::USD));
+    assert_eq!(ask(&office, OTHER, &own("A")).await, None);
 }
 
 #[tokio::test]
@@ -94,16 +122,42 @@ async fn an_approval_wins_in_any_order_and_survives_a_restart() {
         }
     }
 
+    let event = |name: &str, code: &str| {
+        let mut webhook = simulated(name, None);
+        let reference = own(name);
+        let text =
+            format!("QFQTPCQ8HXSKGK82::SimulatedMerchant:{reference}:200000:USD:{code}:true");
+        let key =
+            aws_lc_rs::hmac::Key::new(aws_lc_rs::hmac::HMAC_SHA256, &hex::decode(KEY).unwrap());
+        let signature = aws_lc_rs::hmac::sign(&key, text.as_bytes());
+        let signature = base64::Engine::encode(&base64::prelude::BASE64_STANDARD, signature);
+
+        let event = webhook.pointer_mut(EVENT).unwrap();
+        event["eventCode"] = json!(code);
+        event["additionalData"]["hmacSignature"] = json!(signature);
+        webhook
+    };
+
     // Another kind of event is accepted and ignored.
-    let mut refund = simulated("C", None);
-    let text = "QFQTPCQ8HXSKGK82::SimulatedMerchant:C:200000:USD:REFUND:true";
-    let key = aws_lc_rs::hmac::Key::new(aws_lc_rs::hmac::HMAC_SHA256, &hex::decode(KEY).unwrap());
-    let signature = aws_lc_rs::hmac::sign(&key, text.as_bytes());
-    let signature = base64::Engine::encode(&base64::prelude::BASE64_STANDARD, signature);
-    let event = refund.pointer_mut(EVENT).unwrap();
-    event["eventCode"] = json!("REFUND");
-    event["additionalData"]["hmacSignature"] = json!(signature);
-    assert_eq!(send(&office, &refund).await, 204);
+    assert_eq!(send(&office, &event("C", "REFUND")).await, 204);
+
+    for end in [
+        "CANCELLATION",
+        "TECHNICAL_CANCEL",
+        "EXPIRE",
+        "CAPTURE_FAILED",
+    ] {
+        for code in [end, "AUTHORISATION"] {
+            assert_eq!(send(&office, &event(end, code)).await, 204);
+        }
+        assert!(
+            matches!(
+                outcome(&office, end).await,
+                Some(CardOutcome::Withdrawn { .. })
+            ),
+            "{end}"
+        );
+    }
 
     let office = open(office.close().await).await;
     for (reference, results) in cases {

@@ -13,7 +13,7 @@ use reqwest::Method;
 use sync::{HqLink, SyncLink};
 use wire::MESSAGE_BYTES_MAX;
 
-use crate::office::{OTHER, STORE, TestHq, assert_contains, is_on_sqlite, temp_dir};
+use crate::office::{OTHER, TestHq, assert_contains, is_on_sqlite, temp_dir};
 use crate::test_store::{DAY, TestStore};
 
 /// Asserts that head office holds exactly the store's journals.
@@ -537,21 +537,28 @@ async fn a_failing_job_does_not_fail_the_others_in_its_group() {
 #[tokio::test]
 async fn stores_are_asked_to_pause_only_when_uploads_queue() {
     let office = TestHq::open().await;
-    let link = office.link(STORE).await;
-    let upload = async || {
-        link.deliver(wire::HqBatch::empty(STORE))
+    let stores = (1..=25).map(|id| ledger::StoreId([id; 16]));
+    let mut links = Vec::new();
+    for store in stores {
+        links.push((store, office.link(store).await));
+    }
+    let upload = async |number: usize| {
+        let (store, link) = &links[number % links.len()];
+        link.deliver(wire::HqBatch::empty(*store))
             .await
             .unwrap()
             .pause_ms
     };
-    assert_eq!(upload().await, None);
+    assert_eq!(upload(0).await, None);
 
     // On a busy machine, the uploads need a longer stall to queue up.
     for stall in [300, 2_000, 10_000].map(std::time::Duration::from_millis) {
-        let stall = office
-            .hq()
-            .write(move |tx| tx.lock_store(STORE).map(|()| std::thread::sleep(stall)));
-        let uploads = futures::future::join_all((0..100).map(|_| upload()));
+        let stall = office.hq().write(move |tx| {
+            (1..=25).try_for_each(|id| tx.lock_store(ledger::StoreId([id; 16])))?;
+            std::thread::sleep(stall);
+            Ok(())
+        });
+        let uploads = futures::future::join_all((0..100).map(&upload));
         if tokio::join!(stall, uploads).1.iter().any(Option::is_some) {
             return;
         }

@@ -7,6 +7,7 @@ mod copies;
 mod customers;
 mod enrollment;
 mod feeds;
+mod floods;
 mod forgeries;
 mod forks;
 mod health;

@@ -85,7 +85,7 @@ pub struct User {
     /// `None` for a stranger.
     role: Option<OperatorRole>,
     actor: Actor,
-    secret: String,
+    pub secret: String,
 }
 
 impl User {
@@ -103,14 +103,21 @@ impl User {
 pub struct Chain {
     pub office: TestHq,
     client: Client,
-    cookie_name: String,
+    pub cookie_name: String,
     credentials: OperatorCredentials,
     sessions: u8,
 }
 
 impl Chain {
     pub async fn open() -> Chain {
-        let pages = |config: &mut hq_http::HqConfig| config.pages = Some(office_hq::pages);
+        Chain::with_connections(hq_http::HqConfig::CONNECTIONS_MAX_DEFAULT).await
+    }
+
+    pub async fn with_connections(connections_max: usize) -> Chain {
+        let pages = |config: &mut hq_http::HqConfig| {
+            config.pages = Some(office_hq::pages);
+            config.connections_max = connections_max;
+        };
         let office = TestHq::open_with(temp_dir(), pages).await;
         add_data(&office).await;
 

@@ -2,27 +2,22 @@
 
 use std::time::Duration;
 
-use hq_http::{HqConfig, RequestLine, RequestSigner, ServeError, serve};
-use ledger::StoreId;
-use reqwest::Method;
+use hq_http::{HqConfig, ServeError, serve};
 use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use wire::MESSAGE_BYTES_MAX;
 
-use crate::office::{
-    SIGNING_LANE, TestHq, assert_contains, assert_status, config, now_ms, secret_key, temp_dir,
-};
+use crate::office::{TestHq, assert_contains, assert_status, config, temp_dir};
 
 /// This is shorter than the server's own timeouts, so that they cannot make a test pass.
-const PATIENCE: Duration = Duration::from_secs(20);
+pub const PATIENCE: Duration = Duration::from_secs(20);
 
 async fn open(change: impl FnOnce(&mut HqConfig)) -> TestHq {
     TestHq::open_with(temp_dir(), change).await
 }
 
 /// Opens a connection and sends `text`.
-async fn send(office: &TestHq, text: &str) -> TcpStream {
+pub async fn send(office: &TestHq, text: &str) -> TcpStream {
     let port = office.local_addr().port();
     let mut stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
     stream.write_all(text.as_bytes()).await.unwrap();
@@ -30,7 +25,7 @@ async fn send(office: &TestHq, text: &str) -> TcpStream {
 }
 
 /// Returns the next text that the server sends, which is empty if it has closed the connection.
-async fn receive(stream: &mut TcpStream) -> String {
+pub async fn receive(stream: &mut TcpStream) -> String {
     let mut bytes = vec![0; 4096];
     let read = tokio::time::timeout(PATIENCE, stream.read(&mut bytes)).await;
     let count = read
@@ -39,41 +34,12 @@ async fn receive(stream: &mut TcpStream) -> String {
     String::from_utf8_lossy(&bytes[..count]).into_owned()
 }
 
-async fn metric(office: &TestHq, name: &str) -> u64 {
+pub async fn metric(office: &TestHq, name: &str) -> u64 {
     let response = office.get("/metrics").timeout(PATIENCE).send().await;
     let text = response.unwrap().text().await.unwrap();
     let prefix = format!("lanemesh_hq_{name} ");
     let value = text.lines().find_map(|line| line.strip_prefix(&prefix));
     value.expect(&text).parse().unwrap()
-}
-
-/// Enrolls a store with one lane, and returns the lane's key.
-async fn enroll(office: &TestHq, id: u8) -> RequestSigner {
-    let store = StoreId([id; 16]);
-    office.link(store).await;
-    RequestSigner::new(&secret_key(store, SIGNING_LANE)).unwrap()
-}
-
-/// Sends only the headers of an upload. The server responds with `100 Continue` if it starts to read the body.
-async fn announce(
-    office: &TestHq,
-    id: u8,
-    signer: &RequestSigner,
-    bytes: usize,
-) -> (TcpStream, String) {
-    let path = format!("/v1/stores/{}/batches", StoreId([id; 16]));
-    let line = RequestLine {
-        method: &Method::POST,
-        path: &path,
-        query: None,
-    };
-    let mut text = format!("POST {path} HTTP/1.1\r\nHost: hq\r\nContent-Length: {bytes}\r\n");
-    for (name, value) in &signer.sign(line, b"", now_ms(), 0) {
-        text += &format!("{name}: {}\r\n", value.to_str().unwrap());
-    }
-    let mut stream = send(office, &format!("{text}Expect: 100-continue\r\n\r\n")).await;
-    let response = receive(&mut stream).await;
-    (stream, response)
 }
 
 #[tokio::test]
@@ -116,43 +82,6 @@ async fn slow_and_oversized_headers_are_refused() {
     let large = format!("GET /healthz HTTP/1.1\r\nHost: hq\r\nPadding: {padding}\r\n\r\n");
     let response = receive(&mut send(&office, &large).await).await;
     assert!(!response.starts_with("HTTP/1.1 200"), "{response}");
-}
-
-#[tokio::test]
-async fn bodies_beyond_the_budget_are_refused_before_they_are_read() {
-    let office = TestHq::open().await;
-    let last = enroll(&office, 5).await;
-    let is_busy =
-        |response: &str| response.starts_with("HTTP/1.1 503") && response.contains("retry-after");
-    let (_stream, stranger) = announce(&office, 1, &last, MESSAGE_BYTES_MAX).await;
-    assert!(stranger.starts_with("HTTP/1.1 40"), "{stranger}");
-    let mut held = Vec::new();
-    for id in 1..=4 {
-        let signer = enroll(&office, id).await;
-        for _ in 0..4 {
-            let (stream, response) = announce(&office, id, &signer, MESSAGE_BYTES_MAX).await;
-            assert!(response.starts_with("HTTP/1.1 100"), "{response}");
-            held.push(stream);
-        }
-        let (_, beyond_its_share) = announce(&office, id, &signer, 10_000).await;
-        assert!(is_busy(&beyond_its_share), "{beyond_its_share}");
-    }
-    assert_eq!(metric(&office, "body_bytes").await, 64 << 20);
-    assert!(is_busy(&announce(&office, 5, &last, 10_000).await.1));
-    let (_, sale) = announce(&office, 5, &last, 700).await;
-    assert!(sale.starts_with("HTTP/1.1 100"), "{sale}");
-
-    for mut stream in held {
-        stream.shutdown().await.unwrap();
-        while !receive(&mut stream).await.is_empty() {}
-    }
-    assert_eq!(metric(&office, "body_bytes").await, 0);
-    assert!(
-        announce(&office, 5, &last, 10_000)
-            .await
-            .1
-            .starts_with("HTTP/1.1 100")
-    );
 }
 
 #[tokio::test]

@@ -397,6 +397,25 @@ async fn a_repudiated_gift_card_is_recalled_frozen_and_reported() {
 }
 
 #[tokio::test]
+async fn a_store_is_told_to_freeze_a_repudiated_gift_card_until_it_confirms() {
+    let (office, [mut thief, ..]) = three_branches().await;
+    thief.sell_card("GC-1", 900).await;
+    let [frozen, thawed] = ["frozen", "thawed"]
+        .map(|kind| Transfer::new(format!("{kind}/{CARD}"), ledger::HEAD_OFFICE, 900));
+
+    for _ in 0..2 {
+        repudiate(&office, &thief, 1).await;
+        assert_eq!(thief.incoming().await, std::slice::from_ref(&frozen));
+    }
+    thief.call(exchange(Vec::new(), vec![frozen.clone()])).await;
+    assert_eq!(thief.incoming().await, []);
+
+    // The sale turns out to be from before the theft.
+    repudiate(&office, &thief, 1_000).await;
+    assert_eq!(thief.incoming().await, [frozen, thawed]);
+}
+
+#[tokio::test]
 async fn a_revoked_store_recalls_only_the_cards_whose_repudiated_value_has_left() {
     let (office, [mut thief, mut b, _]) = three_branches().await;
     b.sell_card("HONEST", 500).await;

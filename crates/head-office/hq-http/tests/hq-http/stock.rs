@@ -218,6 +218,8 @@ async fn of_two_closes_head_office_keeps_the_one_that_the_store_kept() {
 
         let books = office.hq().books(store.store, None, None).await.unwrap();
         assert_eq!(books.days[0].closed.as_ref().unwrap().receipts, receipts);
+        let valid = office.hq().valid_close(store.store, day).await.unwrap();
+        assert_eq!(valid, Some(store.lane(lane)));
     }
 }
 
