@@ -4,24 +4,28 @@
 //! in order without blocking the register, and passes each response back to be journaled.
 //!
 //! After a restart or a lost response, a request may already have been sent. Such a request is never
-//! repeated. Instead, the actor asks the terminal for the request's status.
+//! repeated. Instead, the actor asks the terminal for the request's status. A deferred refund is the exception: a
+//! receipt counts it, so it is sent again once the terminal has said that it never arrived.
 
 mod display;
+mod outage;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use devices::nexo::TerminalPreferences;
+use cards::{CardTerminal, DeliveryState, TerminalPreferences};
 use futures::future::BoxFuture;
 use ledger::StoreView;
 use model::{
-    CardRequest, CardResponse, CardState, Cart, InheritedCardRequest, PendingCardRequest, Refusal,
+    CardRequest, CardResponse, CardState, Cart, DeclineCause, InheritedCardRequest,
+    PendingCardRequest, Refusal,
 };
 use providers::await_optional;
 
-use crate::{RegisterLink, RegisterState, Services};
+use crate::{CardPayments, RegisterLink, RegisterState, Services};
 use display::CustomerDisplay;
+use outage::Outage;
 
 /// How often to ask the terminal for the status of the open sale's card request.
 const OPEN_RETRY_DELAY: Duration = Duration::from_secs(3);
@@ -34,41 +38,6 @@ const STALL_THRESHOLD: Duration = Duration::from_secs(1);
 /// How long to wait for this lane to catch up after an outage. Before a card payment completes a sale, the
 /// lane needs to learn whether another lane has taken over that sale.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Whether a request may already have reached the terminal.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DeliveryState {
-    NotSent,
-    MaybeSent,
-}
-
-/// A lane's card terminal.
-pub trait CardTerminal: Send + Sync {
-    /// Returns the terminal's name as recorded in the journal.
-    fn name(&self) -> &str;
-
-    /// Returns the address at which another lane can reach this terminal on this lane's behalf. See
-    /// [`CardRequest::route`].
-    fn route(&self) -> String;
-    /// Sends a request to the terminal. If the terminal may already have received the request, this only
-    /// queries the outcome.
-    fn send_request(
-        &self,
-        request: &CardRequest,
-        delivery: DeliveryState,
-        style: TerminalPreferences,
-    ) -> BoxFuture<'static, CardResponse>;
-    /// Returns the prompt that the terminal currently wants to show to the cashier.
-    fn prompt(&self) -> Option<String> {
-        None
-    }
-    /// Shows rows of text to the customer and returns whether that succeeded. Completes without a noticeable
-    /// delay.
-    fn show_text(&self, rows: Vec<String>) -> BoxFuture<'static, bool>;
-    /// Asks the terminal to abort a request, if it is not too late. Returns immediately. The outcome arrives
-    /// as the response to the original request.
-    fn abort_request(&self, request: &CardRequest);
-}
 
 /// Runs an actor for the attached terminal, and starts a new one whenever the terminal is replaced. To the
 /// requests that are pending, a replacement looks like a restart of the lane.
@@ -102,6 +71,7 @@ struct CardTerminalActor {
     /// The number of the last request that the terminal was told to abort.
     last_aborted: u64,
     display: CustomerDisplay,
+    outage: Outage,
     /// Whether the lane was down or stalled while the open request was in flight.
     was_stalled: bool,
 }
@@ -133,6 +103,67 @@ fn address_to_original_terminal(
     request
 }
 
+/// Sends a request that the terminal has not seen, after journaling the provider's id for it.
+async fn send_new_request(
+    terminal: &dyn CardTerminal,
+    payments: &dyn CardPayments,
+    mut request: CardRequest,
+    style: TerminalPreferences,
+) -> CardResponse {
+    request.intent = match terminal.create_intent(&request, style.language).await {
+        Ok(intent) => intent,
+        Err(response) => return response,
+    };
+
+    if let Some(intent) = request.intent.clone()
+        && let Err(problem) = payments.submit_card_intent(request.number, intent).await
+    {
+        let reason = problem.message().to_owned();
+        return CardResponse::Declined {
+            reason,
+            cause: DeclineCause::Other,
+        };
+    }
+
+    terminal
+        .send_request(&request, DeliveryState::NotSent, style)
+        .await
+}
+
+/// Asks for the outcome of a deferred refund, and makes the refund if it has not happened and is still owed.
+async fn complete_refund(
+    terminal: &dyn CardTerminal,
+    payments: &dyn CardPayments,
+    services: &Services,
+    request: &CardRequest,
+    style: TerminalPreferences,
+) -> CardResponse {
+    let found = terminal
+        .send_request(request, DeliveryState::OnHold, style)
+        .await;
+    if !matches!(found, CardResponse::Declined { .. }) {
+        return found;
+    }
+
+    // A manager may have refunded the customer while this lane was off.
+    payments.catch_up(CATCH_UP_TIMEOUT).await;
+    let lane = services.identity.lane;
+    match services
+        .tentative
+        .view(|store| store.is_refund_owed(lane, request))
+    {
+        Ok(true) => {
+            terminal
+                .send_request(request, DeliveryState::Owed, style)
+                .await
+        }
+        Ok(false) => found,
+        Err(error) => CardResponse::Unknown {
+            reason: error.to_string(),
+        },
+    }
+}
+
 impl CardTerminalActor {
     /// Creates the actor. It assumes that any request already in the journal may have reached the terminal.
     fn new(
@@ -151,6 +182,7 @@ impl CardTerminalActor {
 
         CardTerminalActor {
             display: CustomerDisplay::default(),
+            outage: Outage::new(register.is_terminal_down.clone()),
             services,
             terminal,
             sent: sent.collect(),
@@ -166,15 +198,22 @@ impl CardTerminalActor {
         let mut state = self.register.state.clone();
         let mut in_flight: Option<InFlight> = None;
         let mut showing: Option<BoxFuture<'static, bool>> = None;
+        let mut probing: Option<BoxFuture<'static, bool>> = None;
 
         loop {
             let now = state.borrow_and_update().clone();
             let cards = &now.register.cards;
 
             // The terminal handles one operation at a time.
-            let is_busy = in_flight.is_some() || showing.is_some();
+            let is_busy = in_flight.is_some() || showing.is_some() || probing.is_some();
             if let Some(operation) = self.start_next(&now, is_busy) {
                 in_flight = Some(operation);
+            } else if !is_busy
+                && self
+                    .outage
+                    .is_probe_due(self.services.clock.monotonic_time())
+            {
+                probing = Some(self.terminal.is_reachable(self.services.clock.wall_ms()));
             } else if !is_busy && cards.in_flight.is_none() {
                 showing = self
                     .display
@@ -184,7 +223,9 @@ impl CardTerminalActor {
 
             debug_assert!(in_flight.is_none() || showing.is_none());
 
-            let is_waiting = cards.in_flight.is_some() || !cards.deferred.is_empty();
+            let is_waiting = cards.in_flight.is_some()
+                || !cards.deferred.is_empty()
+                || self.outage.is_suspected();
             let polled_at = self.services.clock.monotonic_time();
             let mut answered = None;
             tokio::select! {
@@ -198,6 +239,13 @@ impl CardTerminalActor {
                     showing = None;
                     if !was_shown {
                         self.display.on_failure(self.services.clock.monotonic_time());
+                    }
+                }
+                is_reachable = await_optional(&mut probing) => {
+                    probing = None;
+                    if self.outage.on_probe(is_reachable, self.services.clock.monotonic_time()) {
+                        // A payment that was in doubt must not stay on the terminal.
+                        self.sent.values_mut().for_each(|due| *due = Duration::ZERO);
                     }
                 }
                 answer = await_optional(&mut in_flight) => answered = Some(answer),
@@ -223,6 +271,9 @@ impl CardTerminalActor {
         let register = &now.register;
         let request = self.next_request(&register.cards, is_busy)?;
 
+        let is_deferred_refund = register.cards.deferred.contains_key(&request.number)
+            && request.operation.pays_back()
+            && !request.operation.is_unattended();
         let delivery = if self.sent.contains_key(&request.number) || request.inherited.is_some() {
             DeliveryState::MaybeSent
         } else {
@@ -241,6 +292,9 @@ impl CardTerminalActor {
         };
 
         let terminal = self.terminal.clone();
+        let payments = self.register.payments.clone();
+        let services = self.services.clone();
+        let number = request.number;
         let style = self.preferences();
         let taken_over_by = self.wait_until_sendable(now.seq, cart.map(Cart::takeover_id));
         Some(Box::pin(async move {
@@ -251,12 +305,18 @@ impl CardTerminalActor {
                     );
                     CardResponse::Declined {
                         reason: Refusal::TakenOver { lane }.localize(style.language).0,
-                        by_issuer: false,
+                        cause: DeclineCause::Other,
                     }
+                }
+                None if delivery == DeliveryState::NotSent => {
+                    send_new_request(&*terminal, &*payments, request, style).await
+                }
+                None if is_deferred_refund => {
+                    complete_refund(&*terminal, &*payments, &services, &request, style).await
                 }
                 None => terminal.send_request(&request, delivery, style).await,
             };
-            (request.number, answer)
+            (number, answer)
         }))
     }
 
@@ -357,6 +417,17 @@ impl CardTerminalActor {
         };
         self.sent
             .insert(number, self.services.clock.monotonic_time() + pause);
+
+        let settings = self.services.tentative.settings();
+        if let Some(pending) = cards.pending_request(number)
+            && settings.is_ok_and(|settings| settings.standalone_terminal)
+        {
+            self.outage.on_response(
+                &pending.request,
+                &answer,
+                self.services.clock.monotonic_time(),
+            );
+        }
 
         // If the response cannot be made durable, the terminal is queried again later.
         let payments = &self.register.payments;

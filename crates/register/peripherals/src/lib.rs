@@ -16,7 +16,7 @@ use providers::{SharedClock, SharedDisk, SharedNetwork};
 use replica::{Identity, LaneTimeouts, ReplicaWatch, RpcClient, Tasks, TentativeReader};
 use storage::{CustomerDb, Journal, StateReader};
 
-pub use cards::{CardTerminal, DeliveryState};
+pub use ::cards::{CardTerminal, DeliveryState};
 pub use mail::{Email, EmailAttachment, MailError, MailQueue, Mailer};
 pub use print::{
     PrintFailure, PrintHandle, PrintProgress, PrintRedirector, PrintRequestError, ReceiptPrinter,

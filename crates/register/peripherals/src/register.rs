@@ -1,6 +1,7 @@
 //! The register, as its devices see it.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use api::CommandResult;
@@ -48,12 +49,17 @@ pub struct RegisterLink {
     pub events: broadcast::Sender<Arc<LaneEvent>>,
     pub printer: watch::Receiver<Option<Arc<dyn ReceiptPrinter>>>,
     pub terminal: watch::Receiver<Option<Arc<dyn CardTerminal>>>,
+    /// Whether card payments should go to the standalone terminal, because the connected one does not respond.
+    pub is_terminal_down: Arc<AtomicBool>,
     pub payments: Arc<dyn CardPayments>,
 }
 
 /// The register's side of a card payment.
 #[async_trait]
 pub trait CardPayments: Send + Sync {
+    /// Submits the provider's id for the payment with this number. Returns once it is durable.
+    async fn submit_card_intent(&self, number: u64, intent: String) -> CommandResult;
+
     /// Submits the card terminal's response to the request with this number. Returns once the resulting
     /// events are durable.
     async fn submit_card_response(&self, number: u64, answer: CardResponse) -> CommandResult;
