@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+pub use cards::{FieldKind, FormField, ProviderForm, TerminalValues};
 use catalog::MailServer;
 use serde::{Deserialize, Serialize};
 
@@ -57,6 +58,8 @@ pub enum DeviceChange {
 pub struct DeviceSetup {
     pub printer: Option<PrinterSetup>,
     pub terminal: TerminalSetup,
+    /// The forms of the card providers.
+    pub providers: Vec<ProviderForm>,
     pub scale: Option<ScaleSetup>,
     /// The mail server, which all registers of the store share.
     pub mail: MailServer,
@@ -100,23 +103,14 @@ pub enum TerminalSetup {
     /// The cashier enters the amount on the terminal. This choice applies to every register of the store that
     /// has no integrated terminal.
     Standalone,
-    /// A nexo terminal, which is reached over HTTPS if it has an Adyen key.
+    /// A terminal that the lane sends each amount to. The lane omits the hidden values (see [`FieldKind::is_hidden`]),
+    /// and keeps those that the window omits. A certificate is one of [`DiscoveredDevices::certificates`].
     Integrated {
-        name: String,
-        /// An IP address with an optional port.
-        address: String,
-        adyen: Option<AdyenSetup>,
+        provider: String,
+        values: TerminalValues,
+        /// Whether the store also has standalone terminals.
+        has_fallback: bool,
     },
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AdyenSetup {
-    pub key_identifier: String,
-    pub key_version: u32,
-    /// Empty to keep the stored passphrase.
-    pub passphrase: DeviceSecret,
-    /// One of [`DiscoveredDevices::certificates`], or empty to keep the stored root certificate.
-    pub certificate_file: String,
 }
 
 /// A password or passphrase. It is never logged, journaled or sent back to the window.

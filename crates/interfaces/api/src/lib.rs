@@ -7,6 +7,7 @@ mod back_office;
 mod backups;
 mod devices;
 pub mod images;
+mod invoices;
 mod items;
 mod json;
 mod lane;
@@ -36,10 +37,11 @@ pub use backups::{
     BackupDestination, BackupReply, BackupRequest, BackupStatus, DestinationStatus, RecoveryKeyText,
 };
 pub use devices::{
-    AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceReply, DeviceRequest,
-    DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterKind, PrinterSetup, ScaleSetup,
-    TerminalSetup,
+    DeviceCandidate, DeviceChange, DeviceKind, DeviceReply, DeviceRequest, DeviceSecret,
+    DeviceSetup, DiscoveredDevices, FieldKind, FormField, PrinterKind, PrinterSetup, ProviderForm,
+    ScaleSetup, TerminalSetup, TerminalValues,
 };
+pub use invoices::{EnteredBuyer, InvoiceFormat, ReceiptInvoices};
 pub use items::{
     AdminReply, CategoryPage, DepartmentTiles, EnrollReply, ItemDetails, SavedRecords, StoreGoods,
     TileCatalog,

@@ -126,6 +126,20 @@ declare::requests! {
         fn redirect: RedirectPrintJobs -> String, Public, [Window];
     }
 
+    /// Invoices and credit notes, which work offline and post nothing.
+    mod invoices as Invoicing {
+        /// Lists a receipt's documents. The view of their customer is journaled.
+        fn list: Invoices { receipt: String } -> Box<crate::ReceiptInvoices>, View, [Window, Page];
+        /// Issues the receipt's invoice, or the credit note for a refund. The buyer is saved as a customer.
+        fn issue: IssueInvoice { receipt: String, buyer: crate::EnteredBuyer } -> (), Permit::EditCustomers, [Window, Form];
+        /// Issues a document that cancels another, so that the receipt can be invoiced again.
+        fn cancel: CancelInvoice { receipt: String, number: String } -> (), Selling(Permission::VoidReceipt), [Window, Form];
+        /// Emails a document's files, or prints it on the receipt printer if there is no address.
+        fn send: SendInvoice { receipt: String, number: String, email: Option<String> } -> (), View, [Window, Form];
+        fn file: InvoiceFile { receipt: String, number: String, format: crate::InvoiceFormat } -> Vec<u8>,
+            Permit::Customers, [Page];
+    }
+
     /// Reports and the end of day.
     mod reports as Reports {
         /// Returns the whole store's sales on a business day, which defaults to this lane's current one.

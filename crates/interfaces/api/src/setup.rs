@@ -29,6 +29,8 @@ pub struct NewStore {
     pub tax_rates: Vec<Rate>,
     /// Whether prices include tax.
     pub tax_included: bool,
+    /// Whether the store rounds cash payments, in a country that leaves this to the store.
+    pub rounds_cash: bool,
     /// The name of the owner, who becomes the first manager.
     pub owner_name: String,
     pub pin: Pin,

@@ -105,7 +105,7 @@ pub fn import<'a>(
     Box::pin(async move {
         let is_report = match &source.kind {
             Some(kind) => kind == CARD_RESULTS,
-            None => is_card_report(&source.bytes),
+            None => card_report(&source.bytes).is_some(),
         };
         if is_report {
             return import_card_results(lane, actor, source).await;
@@ -137,7 +137,7 @@ pub fn import<'a>(
     })
 }
 
-fn is_card_report(bytes: &Bytes) -> bool {
+fn card_report(bytes: &Bytes) -> Option<cards::ResultReport> {
     const HEADER_BYTES_MAX: u64 = 8192;
 
     let mut header = Vec::new();
@@ -145,7 +145,7 @@ fn is_card_report(bytes: &Bytes) -> bool {
     _ = MultiGzDecoder::new(&bytes[..])
         .take(HEADER_BYTES_MAX)
         .read_to_end(&mut header);
-    adyen::is_report(bytes) || adyen::is_report(&header)
+    card_providers::report_of(bytes).or_else(|| card_providers::report_of(&header))
 }
 
 async fn import_card_results(
@@ -159,7 +159,12 @@ async fn import_card_results(
         return Err(ImportError::StartTime(reason.to_owned()));
     }
 
-    let reading = tokio::task::spawn_blocking(move || adyen::read_report(&mut open(&source.bytes)));
+    let kind = card_report(&source.bytes).ok_or_else(|| {
+        io::Error::other(
+            "it is not a card provider's report: download the payment accounting report as CSV",
+        )
+    })?;
+    let reading = tokio::task::spawn_blocking(move || (kind.read)(&mut open(&source.bytes)));
     let results = reading.await.map_err(io::Error::other)??;
 
     let mut report = ImportReport::new(CARD_RESULTS);

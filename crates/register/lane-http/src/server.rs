@@ -9,6 +9,7 @@
 mod access;
 mod approvals;
 mod backups;
+mod connections;
 mod customers;
 mod day;
 mod description;
@@ -28,12 +29,12 @@ use std::net::Ipv4Addr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use acceptor::Slot;
 use admin::Permit;
 use api::{
     CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
     request,
 };
-use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::JsonRejection;
 use axum::extract::{FromRequest, Path, Query, Request, State};
@@ -41,6 +42,7 @@ use axum::http::{StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Router};
 use catalog::{ImportKind, Item, Permission};
 use futures::StreamExt;
 use futures::future::BoxFuture;
@@ -52,7 +54,7 @@ use openapi::{DescribeResponse, Operation};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::net::TcpListener;
 use tokio_stream::wrappers::{BroadcastStream, ReceiverStream, WatchStream};
 
@@ -72,7 +74,9 @@ const PROGRESS_MAX: usize = 64;
 
 /// The path of the OpenAPI description, which is the only path that needs no token.
 const DESCRIPTION_PATH: &str = "/v1/openapi.json";
-static DESCRIPTION: LazyLock<Value> = LazyLock::new(|| description::describe(&routes()));
+/// The description is encoded only once, because anyone may ask for it.
+static DESCRIPTION: LazyLock<String> =
+    LazyLock::new(|| description::describe(&routes()).to_string());
 
 type Shared = State<Lane>;
 type Sender = State<Requests>;
@@ -262,11 +266,7 @@ fn store_routes() -> Vec<Route> {
 }
 
 /// Serves the API until the task is aborted.
-pub fn serve(
-    listener: TcpListener,
-    lane: Lane,
-    token: String,
-) -> BoxFuture<'static, std::io::Result<()>> {
+pub fn serve(listener: TcpListener, lane: Lane, token: String) -> BoxFuture<'static, ()> {
     let mut router = Router::new().route("/metrics", axum::routing::get(crate::metrics::scrape));
     for route in routes() {
         tracing::debug!(route.method, route.path, "registered a local API route");
@@ -282,12 +282,9 @@ pub fn serve(
         .route(DESCRIPTION_PATH, axum::routing::get(openapi))
         .layer(middleware::map_response(convert_rejection))
         .with_state(lane);
-    let listener = axum::serve::ListenerExt::tap_io(listener, |stream| {
-        if let Err(error) = stream.set_nodelay(true) {
-            tracing::debug!(%error, "failed to set TCP_NODELAY; responses may be delayed");
-        }
-    });
-    Box::pin(axum::serve(listener, routes).into_future())
+    Box::pin(acceptor::serve(listener, move |stream, slot| {
+        connections::serve(stream, slot, routes.clone())
+    }))
 }
 
 async fn convert_rejection(response: Response) -> Response {
@@ -321,6 +318,7 @@ fn token_permit(path: &str) -> Permit {
 
 async fn authorize(
     State((lane, expected)): State<(Lane, blake3::Hash)>,
+    Extension(slot): Extension<Slot>,
     mut request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
@@ -331,12 +329,14 @@ async fn authorize(
 
     // Compare hashes instead of the tokens, because `blake3::Hash` compares in constant time.
     if credentials.is_some_and(|credentials| blake3::hash(credentials.as_bytes()) == expected) {
+        slot.authenticate(api::TOKEN_FILE);
         return Ok(next.run(request).await);
     }
 
     if let Some(token) = credentials
         && let Some(program) = lane.access.program(token)?
     {
+        slot.authenticate(&program.name);
         if let Err(refusal) = program.require(token_permit(request.uri().path())) {
             let problem = lane.store.admin_problem(refusal);
             return Err(ApiError(StatusCode::FORBIDDEN, Box::new(problem)));
@@ -351,8 +351,11 @@ async fn authorize(
     Ok((StatusCode::UNAUTHORIZED, Json(problem)).into_response())
 }
 
-async fn openapi() -> Json<&'static Value> {
-    Json(&DESCRIPTION)
+async fn openapi() -> impl IntoResponse {
+    (
+        [(header::CONTENT_TYPE, "application/json")],
+        DESCRIPTION.as_str(),
+    )
 }
 
 async fn view(lane: Shared) -> Json<LaneView> {

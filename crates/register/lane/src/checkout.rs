@@ -62,6 +62,8 @@ impl request::checkout::Handler for Checkout {
         self.store.look_up_in_chain(&card).await;
         let (here, elsewhere) = self.store.query(|queries| {
             let here = queries.store.credit_minor(&model::gift_card_key(number))?;
+            let frozen = queries.store.frozen_minor(number)?;
+            let here = here.map(|minor| minor.saturating_sub(frozen));
             Ok((here, sale::LiveQueries::balance_elsewhere(queries, &card)))
         })?;
 

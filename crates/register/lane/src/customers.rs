@@ -4,7 +4,7 @@
 pub mod chain;
 mod directory;
 pub mod gossip;
-mod lookups;
+pub mod lookups;
 mod review;
 
 use std::sync::Arc;

@@ -1,5 +1,6 @@
 //! Finds receipts, prints or emails them on request, and prints other documents such as test pages.
 
+mod invoices;
 mod search;
 
 use std::sync::Arc;
@@ -28,6 +29,8 @@ const TEST_PAGE_JOB: u64 = 0;
 pub struct Receipts {
     pub(crate) store: Arc<Store>,
     pub(crate) peripherals: Arc<Peripherals>,
+    /// Held while an invoice is issued, so that each one sees the one before it.
+    pub(crate) invoice_turn: tokio::sync::Mutex<()>,
 }
 
 impl request::receipts::Handler for Receipts {
@@ -246,14 +249,7 @@ impl Receipts {
             .find_receipt(receipt)
             .await
             .map_err(|error| self.store.problem_from_print_error(&error))?;
-        let queue = match &self.peripherals.mail {
-            Some(queue) if !settings.mail.server.is_empty() => queue,
-            _ => {
-                return Err(LaneProblem::conflict(
-                    self.store.localize(i18n::mail::NO_SERVER),
-                ));
-            }
-        };
+
         let to = match (to.trim(), &sold.receipt.customer) {
             ("", Some(customer)) => {
                 let customer = self
@@ -265,14 +261,8 @@ impl Receipts {
             }
             (to, _) => to.to_owned(),
         };
-        if !is_email(&to) {
-            return Err(LaneProblem::invalid(
-                self.store.localize(i18n::mail::NO_ADDRESS),
-            ));
-        }
-        if queue.is_full() {
-            return Err(LaneProblem::conflict(self.store.localize(i18n::mail::FULL)));
-        }
+        let queue = self.mail_queue(&settings, &to)?;
+
         let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
         let customer = sold.receipt.customer.clone();
         let sender_name = settings.store_name.clone();
@@ -285,13 +275,10 @@ impl Receipts {
             String::from_utf8_lossy(&format.render(&document, &subject)).into_owned()
         });
         let made_at_ms = self.store.core.clock.wall_ms();
-        let id = format!(
-            "{made_at_ms:x}-{:x}",
-            u128::from_be_bytes(self.store.core.random.next_id())
-        );
+
         let email = Email {
             attachments: Vec::new(),
-            id,
+            id: self.email_id(made_at_ms),
             sender_name,
             to: to.clone(),
             subject,
@@ -303,6 +290,34 @@ impl Receipts {
         let queued = queue.add(email);
         queued.map_err(|error| LaneProblem::unavailable(error.localize(self.store.locale())))?;
         Ok(to)
+    }
+
+    /// Returns the queue, if it can take an email to this address.
+    fn mail_queue(&self, settings: &Settings, to: &str) -> Answer<&peripherals::MailQueue> {
+        let queue = self
+            .peripherals
+            .mail
+            .as_deref()
+            .filter(|_| !settings.mail.server.is_empty());
+        let queue = queue
+            .ok_or_else(|| LaneProblem::conflict(self.store.localize(i18n::mail::NO_SERVER)))?;
+
+        if !is_email(to) {
+            return Err(LaneProblem::invalid(
+                self.store.localize(i18n::mail::NO_ADDRESS),
+            ));
+        }
+        if queue.is_full() {
+            return Err(LaneProblem::conflict(self.store.localize(i18n::mail::FULL)));
+        }
+        Ok(queue)
+    }
+
+    fn email_id(&self, made_at_ms: u64) -> String {
+        format!(
+            "{made_at_ms:x}-{:x}",
+            u128::from_be_bytes(self.store.core.random.next_id())
+        )
     }
 
     /// Returns the print queue of this lane's printer.

@@ -56,6 +56,7 @@ impl Lane {
             Routed::Customers(call) => call.serve(&*self.customers, caller).await,
             Routed::Directory(call) => call.serve(&*self.customers, caller).await,
             Routed::Receipts(call) => call.serve(&*self.receipts, caller).await,
+            Routed::Invoicing(call) => call.serve(&*self.receipts, caller).await,
             Routed::Reports(call) => call.serve(&*self.reports, caller).await,
             Routed::Stock(call) => call.serve(&*self.stock, caller).await,
             Routed::Changes(call) => call.serve(&*self.changes, caller).await,

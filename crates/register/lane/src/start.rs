@@ -171,6 +171,7 @@ impl Lane {
         let peripherals = Arc::new(peripherals);
         let receipts = Arc::new(Receipts {
             store: store.clone(),
+            invoice_turn: Default::default(),
             peripherals: peripherals.clone(),
         });
         let backups = Arc::new(Backups {
@@ -341,6 +342,7 @@ fn sources(core: &Core, parts: &LaneDeps) -> Arc<NeedSources> {
         devices: AttachedDevices {
             printer: watch::Sender::new(parts.printer.clone()),
             terminal: watch::Sender::new(parts.terminal.clone()),
+            is_terminal_down: Arc::default(),
             scale: watch::Sender::new(parts.scale.clone()),
         },
     })

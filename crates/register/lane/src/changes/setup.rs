@@ -33,6 +33,11 @@ fn new_settings(new: &NewStore, country: catalog::Country, current: &Settings) -
         cash_rounding_minor: country.cash_rounding_minor(),
         ..current.clone()
     };
+    if let Some(step) = country.optional_cash_rounding_minor()
+        && new.rounds_cash
+    {
+        settings.cash_rounding_minor = step;
+    }
     if !CHECK_COUNTRIES.contains(&country.code) {
         settings.disabled_tenders.insert(TenderKind::Check);
     }

@@ -233,7 +233,7 @@ impl Customers {
 
 /// Returns up to [`RESULTS_MAX`] customers that match `words`, ordered by number. An exact match on the
 /// customer number is always included.
-async fn find_customers(
+pub(crate) async fn find_customers(
     tentative: &TentativeReader,
     words: &str,
 ) -> Result<Vec<Customer>, LaneError> {

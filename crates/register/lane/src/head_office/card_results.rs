@@ -23,7 +23,7 @@ const REVIEW_INTERVAL: Duration = Duration::from_secs(3);
 /// The interval between requests for one gift card. Head office allows a store 300 requests per hour.
 const RECALL_INTERVAL: Duration = Duration::from_mins(30);
 const DAY_MS: u64 = 24 * 3_600_000;
-/// How long the store keeps asking about a declined or refunded payment. Adyen retries one for up to 48 days.
+/// How long the store keeps asking about a declined or refunded payment. An acquirer may retry one for up to 48 days.
 const RETRIES_END_MS: u64 = 50 * DAY_MS;
 
 /// Journals the results that are news about this store's offline payments, and returns their number. `importer`
@@ -239,7 +239,12 @@ fn due_postings(store: &StoreView<'_>, has_claims: bool) -> Result<Vec<Input>, T
         inputs.push(Input::Reclaims(reclaims));
     }
 
-    let adjustments = store.due_safe_adjustments()?;
+    let due = store.due_adjustments()?;
+    if due.erased != model::ErasedBalances::default() {
+        inputs.push(Input::ErasedBalances(due.erased));
+    }
+
+    let adjustments = due.safe_adjustments();
     if !adjustments.is_empty() {
         inputs.push(Input::SafeAdjustments(adjustments));
     }

@@ -96,6 +96,8 @@ struct Reporter {
     register: RegisterHandle,
     link: Arc<dyn HqLink>,
     reported: Reported,
+    /// The changed levels and days that go with the next report. A sale then takes one request.
+    unsent: HqStockReport,
     /// The tokens of the last acknowledged report and of the last one that was sent.
     tokens: [u64; 2],
     /// When to confirm the levels and fetch news, even if nothing has changed.
@@ -107,6 +109,9 @@ struct Reporter {
 impl Reporter {
     /// Sends a report and journals the news in the response. Returns `None` if the round has to start over.
     async fn send(&mut self, mut report: HqStockReport) -> Option<()> {
+        report.levels.append(&mut self.unsent.levels);
+        report.days.append(&mut self.unsent.days);
+
         let core = &self.register.sources.core;
         let has_rows = report.levels.len()
             + report.days.len()
@@ -228,7 +233,7 @@ impl Reporter {
             // A return, a transfer or a register that was offline can still change a merged item's stock.
             merging::move_stock(&self.register, &merged).await;
 
-            if levels.len() >= HQ_STOCK_ROWS_MAX / 2 || (after.is_none() && !levels.is_empty()) {
+            if levels.len() >= HQ_STOCK_ROWS_MAX / 2 {
                 self.send(HqStockReport {
                     levels: std::mem::take(&mut levels),
                     ..HqStockReport::default()
@@ -237,6 +242,7 @@ impl Reporter {
             }
 
             if after.is_none() {
+                self.unsent.levels = levels;
                 return Some(pages / 2);
             }
 
@@ -274,11 +280,10 @@ impl Reporter {
         let mut days = read(core, |store| store.stock_days())?;
         days.retain(|(day, totals)| self.reported.days.get(day) != Some(totals));
         for days in days.chunks(HQ_STOCK_ROWS_MAX) {
-            self.send(HqStockReport {
-                days: days.to_vec(),
-                ..HqStockReport::default()
-            })
-            .await?;
+            if !self.unsent.days.is_empty() {
+                self.send(HqStockReport::default()).await?;
+            }
+            self.unsent.days = days.to_vec();
         }
         Some(())
     }
@@ -355,6 +360,7 @@ impl Reporter {
             merging::move_stock(&self.register, &merged).await;
         }
 
+        self.unsent = HqStockReport::default();
         let state = Some((core.journal.heads(), core.clock.wall_ms() / DAY_MS));
         let mut pages = 0;
         if self.reported.state != state {
@@ -365,7 +371,9 @@ impl Reporter {
             self.report_orders(core).await?;
         }
         self.report_labels(core, version).await?;
-        if core.clock.monotonic_time() >= self.confirm_at {
+
+        if self.unsent != HqStockReport::default() || core.clock.monotonic_time() >= self.confirm_at
+        {
             self.send(HqStockReport {
                 valid_closes: Vec::from_iter(read(core, |store| store.valid_closes())?),
                 is_complete: true,
@@ -384,6 +392,7 @@ pub async fn run(register: RegisterHandle, link: Arc<dyn HqLink>, uploader: Uplo
         register,
         link,
         reported: Reported::default(),
+        unsent: HqStockReport::default(),
         tokens: [0; 2],
         confirm_at: Duration::ZERO,
         merged: None,

@@ -1,6 +1,7 @@
 //! The printer, card terminal and scale that are attached to a lane. They can be replaced while it runs.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use api::LaneProblem;
 use catalog::Language;
@@ -16,6 +17,8 @@ pub struct AttachedDevices {
     pub printer: watch::Sender<Option<Arc<dyn ReceiptPrinter>>>,
     /// Only the register's task replaces the terminal, so that this never happens during a card payment.
     pub terminal: watch::Sender<Option<Arc<dyn CardTerminal>>>,
+    /// See [`peripherals::RegisterLink::is_terminal_down`].
+    pub is_terminal_down: Arc<AtomicBool>,
     pub scale: watch::Sender<Option<Arc<dyn Scale>>>,
 }
 

@@ -62,6 +62,22 @@ impl Cache {
     fn is_worth_waiting(&self) -> bool {
         self.has_other_stores == Some(true) && self.is_reachable
     }
+
+    /// Returns the other stores' part of a balance, of which transfers have brought `gained` to this store.
+    fn balance_elsewhere(&self, resource: &LimitedResource, gained: i64) -> BalanceElsewhere {
+        // Until head office responds, it is safe to assume that other stores hold no value, but not that they
+        // hold no debt.
+        let is_debt = matches!(resource, LimitedResource::Account(_));
+        if !self.has_other_stores.unwrap_or(is_debt) {
+            return BalanceElsewhere::Nothing;
+        }
+
+        match self.looked_up.iter().find(|(known, _)| known == resource) {
+            None => BalanceElsewhere::Unanswered,
+            Some((_, None)) => BalanceElsewhere::Nothing,
+            Some((_, Some(posted))) => BalanceElsewhere::Units(posted.saturating_sub(gained)),
+        }
+    }
 }
 
 /// Replaces a resource's entry in a cache, or removes it.
@@ -146,17 +162,10 @@ impl ChainReservations {
         let is_shared = store.chain_wide_name(resource)?.is_some();
         let gained = store.gained_by_transfers(resource)?;
 
-        let cache = self.cache.lock();
-        if !is_shared || cache.has_other_stores != Some(true) {
+        if !is_shared || !self.has_head_office() {
             return Ok(BalanceElsewhere::Nothing);
         }
-
-        let found = cache.looked_up.iter().find(|(known, _)| known == resource);
-        Ok(match found {
-            None => BalanceElsewhere::Unanswered,
-            Some((_, None)) => BalanceElsewhere::Nothing,
-            Some((_, Some(posted))) => BalanceElsewhere::Units(posted.saturating_sub(gained)),
-        })
+        Ok(self.cache.lock().balance_elsewhere(resource, gained))
     }
 
     pub async fn call(&self, request: HqReservationRequest) -> Option<HqReservationResponse> {
@@ -379,5 +388,25 @@ impl ChainReservations {
 
             clock.sleep(RETRY_DELAY).await;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_debt_elsewhere_is_unknown_until_head_office_has_responded() {
+        let account = LimitedResource::Account("700".into());
+        let is_unknown = |has_other_stores| {
+            let cache = Cache {
+                has_other_stores,
+                ..Cache::default()
+            };
+            cache.balance_elsewhere(&account, 0) == BalanceElsewhere::Unanswered
+        };
+
+        assert!(is_unknown(None));
+        assert!(!is_unknown(Some(false)));
     }
 }

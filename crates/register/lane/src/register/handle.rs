@@ -181,6 +181,7 @@ impl RegisterHandle {
             events: self.events.clone(),
             printer: self.sources.devices.printer.subscribe(),
             terminal: self.sources.devices.terminal.subscribe(),
+            is_terminal_down: self.sources.devices.is_terminal_down.clone(),
             payments: Arc::new(self.clone()),
         }
     }
@@ -208,6 +209,10 @@ impl replica::OwnJournal for RegisterHandle {
 
 #[async_trait::async_trait]
 impl CardPayments for RegisterHandle {
+    async fn submit_card_intent(&self, number: u64, intent: String) -> CommandResult {
+        self.submit(Input::CardIntent { number, intent }).await
+    }
+
     async fn submit_card_response(&self, number: u64, answer: CardResponse) -> CommandResult {
         self.submit(Input::Card { number, answer }).await
     }

@@ -24,6 +24,11 @@ pub enum Input {
     Duplicate(model::DuplicateReceipt),
     /// The store found that this lane charged a card for a sale that had been taken over.
     StrayCharge(Box<model::StrayCharge>),
+    /// The provider's id for the payment with this number.
+    CardIntent {
+        number: u64,
+        intent: String,
+    },
     /// The card terminal's response to the request with this number.
     Card {
         number: u64,
@@ -35,6 +40,8 @@ pub enum Input {
     Reclaims(Vec<(model::BearerCode, i64)>),
     /// The differences that counts of the safe have found, and that are still to be posted.
     SafeAdjustments(Vec<model::SafeAdjustment>),
+    /// The balances of erased customers that are still to be written off.
+    ErasedBalances(model::ErasedBalances),
     /// Replaces or removes the card terminal. This journals nothing.
     AttachTerminal(Option<Arc<dyn CardTerminal>>),
     /// Authenticates an employee and checks their role, for an action outside the register.
@@ -89,7 +96,9 @@ impl Input {
             Input::Card { .. }
             | Input::WriteOffs(_)
             | Input::SafeAdjustments(_)
+            | Input::ErasedBalances(_)
             | Input::Reclaims(_)
+            | Input::CardIntent { .. }
             | Input::AttachTerminal(_)
             | Input::Surrender
             | Input::Duplicate(_)
@@ -123,6 +132,9 @@ impl Input {
             Input::Command(request) => decide(register, &request.command, context)?,
             // A command that was executed is answered from the response cache instead.
             Input::Lookup { .. } => return Err(Refusal::NotExecuted.into()),
+            Input::CardIntent { number, intent } => {
+                sale::record_card_intent(register, *number, intent, context)?
+            }
             Input::Card { number, answer } => finish_decision(
                 handle_card_response(register, *number, answer, context),
                 context,
@@ -133,6 +145,7 @@ impl Input {
             Input::SafeAdjustments(due) => (due.iter())
                 .map(|one| sale::adjust_safe(*one, context))
                 .collect(),
+            Input::ErasedBalances(due) => vec![sale::write_off_balances(register, *due, context)],
             Input::Reclaims(due) => (due.iter())
                 .map(|(number, minor)| sale::reclaim_gift_card(register, number, *minor, context))
                 .collect(),
@@ -202,7 +215,9 @@ impl Input {
             Input::Card { .. }
             | Input::WriteOffs(_)
             | Input::SafeAdjustments(_)
+            | Input::ErasedBalances(_)
             | Input::Reclaims(_)
+            | Input::CardIntent { .. }
             | Input::AttachTerminal(_)
             | Input::Surrender
             | Input::Duplicate(_)

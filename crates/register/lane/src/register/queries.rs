@@ -119,6 +119,13 @@ impl LiveQueries for LaneQueries<'_> {
         missing.into_iter().flatten().filter_map(number).collect()
     }
 
+    fn is_terminal_down(&self) -> bool {
+        self.sources
+            .devices
+            .is_terminal_down
+            .load(std::sync::atomic::Ordering::Relaxed)
+    }
+
     fn is_date_uncertain(&self) -> bool {
         self.sources.core.time.is_in_doubt()
     }
