@@ -258,7 +258,7 @@ fn print_summary(count: &ExportCounts, format: ExportFormat, file: Option<&PathB
             "entries",
             "of them cannot be read by this release and were exported as raw bytes",
         ),
-        ExportFormat::Csv => ("receipts, unpaid sales and drawer counts", UNREADABLE_NOTE),
+        ExportFormat::Csv => ("receipts and other records", UNREADABLE_NOTE),
         ExportFormat::Poslog => ("transactions", UNREADABLE_NOTE),
         ExportFormat::Journal | ExportFormat::Quickbooks | ExportFormat::Xero => {
             ("accounting entries", UNREADABLE_NOTE)

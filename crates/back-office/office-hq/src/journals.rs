@@ -23,6 +23,15 @@ impl JournalHost for ChainOffice {
             .collect()
     }
 
+    fn valid_close(
+        &self,
+        _: &Cx,
+        store: StoreId,
+        day: BusinessDay,
+    ) -> OfficeResult<Option<LaneId>> {
+        wait(self.hq.valid_close(store, day))
+    }
+
     fn liabilities(
         &self,
         cx: &Cx,

@@ -25,7 +25,9 @@ mod today;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::extract::Request;
+use axum::extract::{Request, State};
+use axum::middleware::{map_request, map_request_with_state};
+use axum::response::Response;
 use catalog::{Item, ItemCode, PhotoDigest, PhotoFile, Record, RecordKey};
 use hq::{HeadOffice, HqError};
 use hq_http::{HqPeer, HqServices, now_ms};
@@ -76,7 +78,20 @@ pub fn pages(services: HqServices) -> axum::Router {
             () = shared.clone().refresh_records() => {}
         }
     });
-    office::router(office).layer(axum::middleware::map_request(add_client_info))
+    office::router(office.clone())
+        .layer(map_request_with_state(office, identify))
+        .layer(map_request(add_client_info))
+}
+
+async fn identify(
+    State(office): State<Arc<ChainOffice>>,
+    request: Request,
+) -> Result<Request, Response> {
+    let (parts, body) = request.into_parts();
+    if let Some(secret) = office::cookie(&parts.headers, &office.cookie_name()) {
+        office.services.identify(&parts.extensions, secret).await?;
+    }
+    Ok(Request::from_parts(parts, body))
 }
 
 async fn add_client_info(mut request: Request) -> Request {

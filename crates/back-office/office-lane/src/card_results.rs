@@ -20,7 +20,8 @@ fn import(cx: &Cx) -> OfficeResult<Option<u64>> {
     let Some(file) = cx.file("file") else {
         return Ok(None);
     };
-    let Ok(results) = adyen::read_report(&mut &file.bytes[..]) else {
+    let report = card_providers::report_of(&file.bytes);
+    let Some(Ok(results)) = report.map(|report| (report.read)(&mut &file.bytes[..])) else {
         cx.reject("file", "cards-unreadable");
         return Ok(None);
     };

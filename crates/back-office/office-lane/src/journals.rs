@@ -21,6 +21,11 @@ impl JournalHost for LaneOffice {
             .map(Vec::from_iter)
     }
 
+    fn valid_close(&self, _: &Cx, _: StoreId, day: BusinessDay) -> OfficeResult<Option<LaneId>> {
+        let closed = self.read(|store| store.store_day(&day))?;
+        Ok(closed.map(|closed| closed.closed_on))
+    }
+
     fn liabilities(
         &self,
         _: &Cx,

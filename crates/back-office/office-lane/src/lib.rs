@@ -10,6 +10,7 @@ mod changes;
 mod customers;
 mod enrollment;
 mod follower;
+mod invoices;
 mod journals;
 mod lanes;
 mod link;
@@ -78,6 +79,7 @@ pub fn routes() -> Vec<PageRoute> {
         card_results::routes(),
         changes::routes(),
         enrollment::routes(),
+        invoices::routes(),
         lanes::routes(),
         staff::routes(),
     ]

@@ -28,7 +28,8 @@ const PAGE_ROWS: usize = 256;
 /// The journal has one reader, which the register shares, so this is kept small.
 const PAGE_ENTRIES: usize = 100;
 const PAGE_BYTES: usize = 1 << 20;
-const CONNECTIONS_MAX: usize = 64;
+/// The maximum number of threads. A connection gets one only after it has sent the secret.
+const THREADS_MAX: usize = 64;
 const IDLE_CONNECTIONS_MAX: usize = 4;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// An open snapshot holds back the lane's checkpoints, so it is closed when it has not been used for this long.
@@ -108,37 +109,37 @@ impl Connection {
 
 /// Serves the back office's connections in the lane's process, until the future is dropped.
 pub async fn serve_link(lane: Lane, listener: tokio::net::TcpListener, key: LinkKey) {
-    let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
-    let mut handshakes = tokio::task::JoinSet::new();
-    while let Ok(slot) = slots.clone().acquire_owned().await {
-        while handshakes.try_join_next().is_some() {}
-        let Ok((mut stream, _)) = listener.accept().await else {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-            continue;
-        };
+    let threads = Arc::new(Semaphore::new(THREADS_MAX));
+    let serve = move |mut stream: tokio::net::TcpStream, slot: acceptor::Slot| {
         let lane = lane.clone();
-        handshakes.spawn(async move {
+        let threads = threads.clone();
+        async move {
             let secret = tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.read_u128()).await??;
             if secret != u128::from_be_bytes(key.client_secret) {
                 return Ok(());
             }
+            slot.authenticate("office");
+
+            let permit = threads.acquire_owned().await.map_err(io::Error::other)?;
             stream.write_all(&key.lane_secret).await?;
             let stream = stream.into_std()?;
             let runtime = Handle::current();
             stream.set_nonblocking(false)?;
             stream.set_nodelay(true)?;
             stream.set_write_timeout(Some(SNAPSHOT_TIMEOUT))?;
+
             let thread = std::thread::Builder::new().name("office".to_owned());
             let serve = move || {
-                let _slot = slot;
+                let _permit = permit;
                 // A request that triggers a bug loses its connection, and does not restart the lane.
                 ledger::contain_panic(|| {
                     respond(&lane, Connection(BufReader::new(stream)), &runtime)
                 })
             };
             thread.spawn(serve).map(drop)
-        });
-    }
+        }
+    };
+    acceptor::serve(listener, serve).await;
 }
 
 fn respond(lane: &Lane, mut office: Connection, runtime: &Handle) -> io::Result<()> {

@@ -138,6 +138,17 @@ impl Cx {
         )
     }
 
+    /// Returns an empty option, followed by the countries in the order of their names.
+    pub fn country_options(&self) -> Vec<(String, String)> {
+        let countries = catalog::Country::all();
+        let mut options = Vec::from_iter(
+            countries.map(|it| (it.code.to_owned(), it.name(self.locale.language).to_owned())),
+        );
+        options.sort_by_cached_key(|(_, name)| catalog::fold_text(name));
+        options.insert(0, Default::default());
+        options
+    }
+
     /// Reads a field that may be left empty.
     pub fn if_given<T>(&self, name: &str, read: impl FnOnce(&Cx, &str) -> Option<T>) -> Option<T> {
         self.has(name).then(|| read(self, name))?

@@ -87,6 +87,8 @@ requests! {
     trait JournalHost {
         /// Returns the books of at most one month.
         fn books(first: BusinessDay, last: BusinessDay, stores: RowRange) -> Vec<StoreBooks>, Access::BOOKS;
+        /// Returns the lane whose close of a day the books use. The store must come from a report on the request's scope.
+        fn valid_close(store: StoreId, day: BusinessDay) -> Option<LaneId>, Permit::Reports;
         /// Returns the liabilities at the end of a day, or now.
         fn liabilities(day: Option<BusinessDay>, stores: RowRange) -> Vec<StoreLiabilities>, Access::BOOKS;
         /// Returns up to `limit` consecutive entries of a journal. The store must come from a report on the

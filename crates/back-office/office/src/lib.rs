@@ -20,11 +20,11 @@ mod values;
 pub mod widgets;
 
 pub use admin::{Access, Permit};
-pub use cx::{ClientInfo, Cx, UploadedFile};
+pub use cx::{ClientInfo, Cx, UploadedFile, cookie};
 pub use format::local_time;
 pub use host::{OfficeHost, SavedChange, Site, SiteRecords, UpcomingChange, Viewer};
 pub use layout::KIOSK_COOKIE;
 pub use lucide_icons::Icon;
 pub use reply::{OfficeError, OfficeResult, PageReply, PageResult};
-pub use server::{PageRoute, STORE_PORTS, all_routes, router};
+pub use server::{OnSession, PageRoute, STORE_PORTS, all_routes, router};
 pub use texts::{Label, TEXTS};

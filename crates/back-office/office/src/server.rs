@@ -22,13 +22,15 @@ use tokio::sync::Semaphore;
 use crate::cx::{cookie, find, header};
 use crate::{
     Access, ClientInfo, Cx, OfficeError, OfficeHost, OfficeResult, PageReply, PageResult, Permit,
-    UploadedFile, assets, layout, pages, t,
+    UploadedFile, Viewer, assets, layout, pages, t,
 };
 
 /// The number of pages that are rendered at once. Requests without a session have their own, smaller limit,
 /// so that they cannot crowd out signed-in users.
 const RENDERS_MAX: usize = 8;
 const ANONYMOUS_RENDERS_MAX: usize = 4;
+/// The number of sessions that are checked at once. That is quick, and the only step that all requests share.
+const SESSION_CHECKS_MAX: usize = 4;
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
 const BODY_TIMEOUT: Duration = Duration::from_secs(120);
 const PUBLIC_BODY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -84,10 +86,15 @@ impl PageRoute {
     }
 }
 
+/// An optional request extension. It is called with the user's name as soon as the request's session is verified.
+#[derive(Clone)]
+pub struct OnSession(pub Arc<dyn Fn(&str) + Send + Sync>);
+
 struct Server {
     host: Arc<dyn OfficeHost>,
     /// The last route that matches a request serves it.
     routes: Vec<PageRoute>,
+    session_checks: Arc<Semaphore>,
     renders: Arc<Semaphore>,
     anonymous_renders: Arc<Semaphore>,
 }
@@ -111,6 +118,7 @@ pub fn router(host: Arc<dyn OfficeHost>) -> axum::Router {
     let server = Server {
         routes: all_routes(host.routes()),
         host,
+        session_checks: Arc::new(Semaphore::new(SESSION_CHECKS_MAX)),
         renders: Arc::new(Semaphore::new(RENDERS_MAX)),
         anonymous_renders: Arc::new(Semaphore::new(ANONYMOUS_RENDERS_MAX)),
     };
@@ -170,12 +178,21 @@ impl Server {
             None if parts.uri.path() == "/ping" => Ok(Err(
                 PageReply::empty().with_header("cross-origin-resource-policy", "same-site")
             )),
-            None => context(host, parts).map(Ok),
+            None => Ok(Ok((authenticate(host.as_ref(), &parts)?, parts))),
         };
-        let mut cx = match run_blocking(&self.renders, admit).await? {
-            Ok(cx) => cx,
+        let (viewer, parts) = match run_blocking(&self.session_checks, admit).await? {
+            Ok(admitted) => admitted,
             Err(reply) => return Ok(reply),
         };
+
+        // Requests without a session have their own limit, so they cannot delay the others.
+        let limit = if viewer.is_some() {
+            &self.renders
+        } else {
+            &self.anonymous_renders
+        };
+        let host = self.host.clone();
+        let mut cx = run_blocking(limit, move || context(host, viewer, parts)).await?;
 
         let route = self
             .routes
@@ -187,12 +204,6 @@ impl Server {
             read_form(&mut cx, body).await?;
         }
 
-        // Requests without a session have their own limit, so they cannot delay the others.
-        let limit = if cx.may(Permit::View) {
-            &self.renders
-        } else {
-            &self.anonymous_renders
-        };
         let render = move || dispatch(&cx, route).or_else(|error| layout::error_page(&cx, &error));
         run_blocking(limit, render).await
     }
@@ -260,13 +271,21 @@ fn refusal(parts: &Parts, has_name: &dyn Fn(&str) -> bool) -> Option<(u16, &'sta
     ))
 }
 
-fn context(host: Arc<dyn OfficeHost>, parts: Parts) -> OfficeResult<Cx> {
-    let query = parse_pairs(parts.uri.query().unwrap_or_default().as_bytes());
-    let viewer = match cookie(&parts.headers, &host.cookie_name()) {
-        Some(token) => host.authenticate(token)?,
-        None => None,
+fn authenticate(host: &dyn OfficeHost, parts: &Parts) -> OfficeResult<Option<Viewer>> {
+    let Some(token) = cookie(&parts.headers, &host.cookie_name()) else {
+        return Ok(None);
     };
 
+    let viewer = host.authenticate(token)?;
+    if let (Some(viewer), Some(OnSession(notify))) = (&viewer, parts.extensions.get::<OnSession>())
+    {
+        notify(&viewer.actor.name);
+    }
+    Ok(viewer)
+}
+
+fn context(host: Arc<dyn OfficeHost>, viewer: Option<Viewer>, parts: Parts) -> OfficeResult<Cx> {
+    let query = parse_pairs(parts.uri.query().unwrap_or_default().as_bytes());
     let scope = find(&query, "scope").filter(|scope| viewer.is_some() && !scope.is_empty());
     let site = host.site(viewer.as_ref(), scope)?;
     let language = preferred_language(&parts.headers).unwrap_or(site.settings.language);

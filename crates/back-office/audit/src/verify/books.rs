@@ -7,11 +7,12 @@ use model::{AccountClass, AccountUnit, Portion, PostingSums, Receipt, ReceiptId}
 
 /// The classes that also change without a register event: through transfers between stores, opening balances,
 /// and erasures of customers.
-const NOT_ONLY_JOURNALED: [AccountClass; 6] = [
+const NOT_ONLY_JOURNALED: [AccountClass; 7] = [
     AccountClass::GiftCard,
     AccountClass::StoreCredit,
     AccountClass::Receivable,
     AccountClass::OtherStore,
+    AccountClass::OtherStoreDebts,
     AccountClass::OpeningBalances,
     AccountClass::WriteOffs,
 ];

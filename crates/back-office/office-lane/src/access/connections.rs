@@ -1,8 +1,7 @@
 //! Serves the connections of one listener, within fixed limits.
 //!
-//! A store's devices each have their own address, unlike head office's clients, so limits apply by address.
-//! When all slots are taken, the address with the most connections loses its oldest one. Each address is also
-//! paced, which bounds the work that it can cause in the lane.
+//! A connection is anonymous until one of its requests has carried a valid session, and `acceptor` keeps the two
+//! kinds apart. Each address on the store's network is also paced, which bounds the work that it can cause in the lane.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -11,27 +10,26 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use acceptor::Slot;
 use axum::Router;
 use hyper::body::Incoming;
+use hyper::header::{CONNECTION, HeaderValue};
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper::{Method, Request, Uri};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use office::ClientInfo;
+use office::{ClientInfo, OnSession};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
-const CONNECTIONS_MAX: usize = 128;
 /// The time allowed for a handshake, and for the headers of each request.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(15);
 /// The size of a connection's buffer, which also limits the size of a request's headers.
 const BUFFER_BYTES_MAX: usize = 32 * 1024;
-const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The sustained interval between the handshakes and requests of one address.
 const PACE: Duration = Duration::from_millis(50);
 /// How far an address may run ahead of its pace, as when it loads a page of photos.
@@ -60,27 +58,8 @@ pub(super) async fn accept(listener: TcpListener, router: Router, tls: Option<Tl
         tls,
         paced: Mutex::default(),
     });
-    let mut tasks = JoinSet::new();
-    let mut open: BTreeMap<IpAddr, Vec<AbortHandle>> = BTreeMap::new();
-    loop {
-        let Ok((stream, from)) = listener.accept().await else {
-            sleep(ACCEPT_RETRY_DELAY).await;
-            continue;
-        };
-        while tasks.try_join_next().is_some() {}
-        open.retain(|_, all| {
-            all.retain(|task| !task.is_finished());
-            !all.is_empty()
-        });
-        if tasks.len() >= CONNECTIONS_MAX
-            && let Some(most) = open.values_mut().max_by_key(|all| all.len())
-        {
-            most.remove(0).abort();
-            tasks.join_next().await;
-        }
-        let task = tasks.spawn(server.clone().serve(stream, from.ip()));
-        open.entry(from.ip()).or_default().push(task);
-    }
+    let serve = move |stream, slot| server.clone().serve(stream, slot);
+    acceptor::serve(listener, serve).await;
 }
 
 impl Server {
@@ -120,10 +99,12 @@ impl Server {
         Ok((Box::new(stream), false))
     }
 
-    async fn serve(self: Arc<Self>, stream: TcpStream, address: IpAddr) -> io::Result<()> {
+    async fn serve(self: Arc<Self>, stream: TcpStream, slot: Slot) -> io::Result<()> {
+        let address = slot.address;
         let (stream, is_tls) = timeout(HEADER_TIMEOUT, self.handshake(stream, address)).await??;
         let client = ClientInfo { address, is_tls };
-        let service = service_fn(move |request| self.clone().respond(request, client));
+        let service =
+            service_fn(move |request| self.clone().respond(request, client, slot.clone()));
         let served = http1::Builder::new()
             .timer(TokioTimer::new())
             .header_read_timeout(HEADER_TIMEOUT)
@@ -136,6 +117,7 @@ impl Server {
         self: Arc<Self>,
         mut request: Request<Incoming>,
         client: ClientInfo,
+        slot: Slot,
     ) -> Result<axum::response::Response, Infallible> {
         self.pace(client.address).await;
         if self.tls.is_some() && !client.is_tls {
@@ -146,9 +128,24 @@ impl Server {
                 *request.uri_mut() = Uri::from_static("/connect");
             }
         }
+
+        let session_slot = slot.clone();
+        let on_session = OnSession(Arc::new(move |name| session_slot.authenticate(name)));
+        request.extensions_mut().insert(on_session);
         request.extensions_mut().insert(client);
-        TowerToHyperService::new(self.router.clone())
-            .call(request)
-            .await
+
+        // A manager who signs in on this machine is as anonymous as any other local program. Each gets to finish
+        // one request, and then gives up its slot. The body of a `GET` is never read, so it cannot stall.
+        let takes_turn = self.tls.is_none() && !slot.is_authenticated();
+        slot.set_busy(takes_turn && request.method() == Method::GET);
+        let service = TowerToHyperService::new(self.router.clone());
+        let Ok(mut response) = service.call(request).await;
+        slot.set_busy(false);
+
+        if takes_turn && !slot.is_authenticated() {
+            let close = HeaderValue::from_static("close");
+            response.headers_mut().insert(CONNECTION, close);
+        }
+        Ok(response)
     }
 }

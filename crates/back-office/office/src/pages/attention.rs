@@ -4,12 +4,12 @@
 //! head office agree on what is still open.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::ExceptionRecord;
 use maud::{Markup, html};
 use money::Money;
-use reports::{CashCountRow, RowRange, TrailCriteria};
+use reports::{CashCountRow, RowRange, TrailCriteria, TrailRow};
 
 use super::stock::{RECENT_DAYS, SiteStock, amount, days_before, sum};
 use crate::widgets::{self, Tint};
@@ -116,14 +116,15 @@ pub(crate) fn count(cx: &Cx) -> usize {
 fn findings(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
     let today = cx.site.today;
     let filter = cx.filter(days_before(today, RECENT_DAYS), today.next());
-    let criteria = TrailCriteria {
-        subject: Some("review".to_owned()),
+    let about = |subject: &str| TrailCriteria {
+        subject: Some(subject.to_owned()),
         ..TrailCriteria::default()
     };
-    let (counts, reviews) = cx.report(|db| {
+    let (counts, safe, reviews) = cx.report(|db| {
         Ok((
             reports::cash_counts(db, &filter, HISTORY)?,
-            reports::audit_trail(db, &filter, &criteria, HISTORY)?,
+            reports::audit_trail(db, &filter, &about(reports::SAFE_DIFFERENCE), HISTORY)?,
+            reports::audit_trail(db, &filter, &about("review"), HISTORY)?,
         ))
     })?;
 
@@ -138,6 +139,7 @@ fn findings(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
     }
 
     let mut items = Vec::from_iter(counts.iter().filter_map(|row| cash_difference(cx, row)));
+    items.extend(safe_differences(cx, &safe));
     items.retain(|item| !reviewed.contains(item.id.as_str()));
 
     let stock = cx.stock()?;
@@ -183,6 +185,41 @@ fn cash_difference(cx: &Cx, row: &CashCountRow) -> Option<AttentionItem> {
         link: Some(cx.url("/reports", &[("by", "cash"), ("from", &day), ("to", &day)])),
         decisions: resolutions(cx),
     })
+}
+
+/// Returns an item for each day on which the safe was over or short. A recount or a lane that was cut off can change a
+/// day's difference, which then needs another review.
+fn safe_differences(cx: &Cx, rows: &[TrailRow]) -> Vec<AttentionItem> {
+    let mut days = BTreeMap::new();
+    for row in rows {
+        let text = row.after.as_deref().unwrap_or_default();
+        if let Ok(over) = Money::parse(text, cx.currency()) {
+            let minor = days.entry(row.source.day).or_insert(0_i64);
+            *minor = minor.saturating_add(over.minor());
+        }
+    }
+    days.retain(|_, minor| minor.unsigned_abs() >= CASH_TOLERANCE_MINOR);
+
+    let mut items = Vec::new();
+    for (day, minor) in days {
+        let difference = amount(cx, minor.saturating_abs());
+        let title = if minor < 0 {
+            "attention-safe-short"
+        } else {
+            "attention-safe-over"
+        };
+        items.push(AttentionItem {
+            id: format!("safe-{day}:{minor}"),
+            icon: Icon::Banknote,
+            is_urgent: true,
+            title: t!(cx, title, difference = cx.money(difference)),
+            detail: cx.date(day),
+            at_stake: Some(difference),
+            link: None,
+            decisions: resolutions(cx),
+        });
+    }
+    items
 }
 
 /// The amount at stake is a week of the items' sales.

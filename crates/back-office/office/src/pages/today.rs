@@ -261,10 +261,19 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
 /// Renders whether a day was closed, and whether its receipts add up to the store's Z report.
 fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let selection = select(cx, day);
-    let (total, close) = selection.report(|db, filter| {
-        let close = reports::day_closes(db, &selection.span.filter(cx), RowRange::ALL)?.pop();
-        Ok((reports::sales_total(db, filter, cx.currency())?, close))
+    let (total, closes) = selection.report(|db, filter| {
+        let closes = reports::day_closes(db, &selection.span.filter(cx), RowRange::ALL)?;
+        Ok((reports::sales_total(db, filter, cx.currency())?, closes))
     })?;
+
+    // Of two closes, the one that the store kept counts. Until the reports have that one, the earliest stands in.
+    let earliest = closes.last();
+    let valid = match earliest {
+        Some(close) => cx.valid_close(close.source.store, day)?,
+        None => None,
+    };
+    let kept = closes.iter().find(|close| Some(close.source.lane) == valid);
+    let close = kept.or(earliest);
 
     let warning = |title, note| (mark(Tint::Warn, Icon::TriangleAlert), title, note);
     let (symbol, title, note) = match close {

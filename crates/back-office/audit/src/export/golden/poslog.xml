@@ -720,7 +720,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>80</SequenceNumber>
+  <SequenceNumber>81</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -737,7 +737,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>82</SequenceNumber>
+  <SequenceNumber>83</SequenceNumber>
   <OperatorID>102</OperatorID>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
   <ControlTransaction>
@@ -750,7 +750,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>85</SequenceNumber>
+  <SequenceNumber>86</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>EUR</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -767,7 +767,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>86</SequenceNumber>
+  <SequenceNumber>87</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -809,7 +809,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>93</SequenceNumber>
+  <SequenceNumber>95</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
@@ -827,43 +827,27 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>94</SequenceNumber>
-  <OperatorID>102</OperatorID>
-  <CurrencyCode>USD</CurrencyCode>
-  <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
-  <TenderControlTransaction>
-   <PaidIn TenderType="Cash">
-    <Amount Currency="USD">50.00</Amount>
-    <Reason>stamps</Reason>
-   </PaidIn>
-  </TenderControlTransaction>
- </Transaction>
- <Transaction>
-  <BusinessUnit>
-   <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
-  </BusinessUnit>
-  <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>95</SequenceNumber>
-  <OperatorID>102</OperatorID>
-  <CurrencyCode>USD</CurrencyCode>
-  <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
-  <TenderControlTransaction>
-   <PaidOut TenderType="Cash">
-    <Amount Currency="USD">50.00</Amount>
-    <Reason>stamps</Reason>
-   </PaidOut>
-  </TenderControlTransaction>
- </Transaction>
- <Transaction>
-  <BusinessUnit>
-   <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
-  </BusinessUnit>
-  <WorkstationID TypeCode="POS">3</WorkstationID>
   <SequenceNumber>96</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
   <TenderControlTransaction>
+   <PaidIn TenderType="Cash">
+    <Amount Currency="USD">50.00</Amount>
+    <Reason>stamps</Reason>
+   </PaidIn>
+  </TenderControlTransaction>
+ </Transaction>
+ <Transaction>
+  <BusinessUnit>
+   <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
+  </BusinessUnit>
+  <WorkstationID TypeCode="POS">3</WorkstationID>
+  <SequenceNumber>97</SequenceNumber>
+  <OperatorID>102</OperatorID>
+  <CurrencyCode>USD</CurrencyCode>
+  <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
+  <TenderControlTransaction>
    <PaidOut TenderType="Cash">
     <Amount Currency="USD">50.00</Amount>
     <Reason>stamps</Reason>
@@ -875,7 +859,23 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>121</SequenceNumber>
+  <SequenceNumber>98</SequenceNumber>
+  <OperatorID>102</OperatorID>
+  <CurrencyCode>USD</CurrencyCode>
+  <BeginDateTime>2026-11-27T05:00:00-05:00</BeginDateTime>
+  <TenderControlTransaction>
+   <PaidOut TenderType="Cash">
+    <Amount Currency="USD">50.00</Amount>
+    <Reason>stamps</Reason>
+   </PaidOut>
+  </TenderControlTransaction>
+ </Transaction>
+ <Transaction>
+  <BusinessUnit>
+   <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
+  </BusinessUnit>
+  <WorkstationID TypeCode="POS">3</WorkstationID>
+  <SequenceNumber>124</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -891,7 +891,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>122</SequenceNumber>
+  <SequenceNumber>125</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -907,7 +907,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>123</SequenceNumber>
+  <SequenceNumber>126</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -925,7 +925,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>124</SequenceNumber>
+  <SequenceNumber>127</SequenceNumber>
   <OperatorID>102</OperatorID>
   <CurrencyCode>USD</CurrencyCode>
   <BeginDateTime>2026-11-27T15:30:00+05:30</BeginDateTime>
@@ -943,7 +943,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>127</SequenceNumber>
+  <SequenceNumber>130</SequenceNumber>
   <CurrencyCode>USD</CurrencyCode>
   <RetailTransaction TransactionStatus="Canceled">
    <LineItem>
@@ -980,7 +980,7 @@
    <UnitID Name="Müller &amp; Söhne" TypeCode="RetailStore">0042</UnitID>
   </BusinessUnit>
   <WorkstationID TypeCode="POS">3</WorkstationID>
-  <SequenceNumber>128</SequenceNumber>
+  <SequenceNumber>131</SequenceNumber>
   <TransactionID>1-000003</TransactionID>
   <OperatorID OperatorName="Ada" OperatorType="Cashier">101</OperatorID>
   <CurrencyCode>USD</CurrencyCode>

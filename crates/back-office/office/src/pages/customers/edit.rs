@@ -54,6 +54,8 @@ fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static 
             let options = tiers.map(|(key, tier)| (key.to_owned(), tier_name(cx, tier)));
             input.choice(options.into())
         }
+        CustomerField::BillingAddress => input.hint("customers-address-hint"),
+        CustomerField::BillingCountry => input.select(cx.country_options()),
         CustomerField::Phone => input.kind("tel"),
         CustomerField::Email => input.kind("email"),
         CustomerField::ExemptUntil => input.kind("date"),

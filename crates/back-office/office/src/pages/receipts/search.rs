@@ -73,7 +73,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let body = html! {
         (cx.missing_notices(first, last)?)
         .card.receipts {
-            .toolbar { (form::search(cx, "receipts-search", &keep(&["from", "to", "kind"]))) }
+            .toolbar {
+                (form::search(cx, "receipts-search", &keep(&["from", "to", "kind"])))
+                @if !cx.site.is_head_office { (cx.button(&cx.link("/receipts/invoices"), crate::Icon::FileText, "receipts-invoices")) }
+            }
             #results {
                 .toolbar { (form::filters(cx, &keep(&["q"]), fields)) (active_filters(cx, &records)) }
                 @if cx.has("item") { (widgets::pruned_lines(cx, span.first)?) }

@@ -143,7 +143,10 @@ fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) ->
 
     html! {
         .pad.stack {
-            .row.wrap { (form::post_here(cx, print)) (pdf) }
+            .row.wrap {
+                (form::post_here(cx, print)) (pdf)
+                (cx.button(&cx.link_to("/receipts/invoice", &receipt.id), Icon::FileText, "receipts-invoice"))
+            }
             (form::post_here(cx, email))
         }
     }
