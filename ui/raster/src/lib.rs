@@ -5,6 +5,9 @@
 //! the shapes that overlap it, in drawing order. Only the shapes in tiles whose hash has changed are tessellated
 //! and painted.
 
+mod color;
+#[cfg(test)]
+mod tests;
 mod triangle;
 
 use std::collections::HashMap;
@@ -49,21 +52,40 @@ impl Raster {
         for (id, changes) in delta.set.drain() {
             for change in changes {
                 let ImageData::Color(image) = change.image;
-                let is_overwritten = match (change.pos, self.textures.get_mut(&id)) {
-                    (Some(at), Some(texture)) => patch(texture, &image, at),
-                    _ => self
-                        .textures
-                        .insert(id, Arc::unwrap_or_clone(image))
-                        .is_some(),
-                };
-                if is_overwritten {
+                if self.update_texture(id, change.pos, image) {
                     self.shapes.clear();
                 }
             }
         }
+
         for id in delta.free.drain() {
             self.textures.remove(&id);
+            self.shapes.clear();
         }
+    }
+
+    /// Sets a texture or a part of it, and returns whether that may affect a shape that is on screen.
+    fn update_texture(
+        &mut self,
+        id: TextureId,
+        at: Option<[usize; 2]>,
+        image: Arc<ColorImage>,
+    ) -> bool {
+        let Some(texture) = self.textures.get_mut(&id) else {
+            self.textures.insert(id, Arc::unwrap_or_clone(image));
+            return false;
+        };
+
+        let is_overwritten = match at {
+            Some(at) => patch(texture, &image, at),
+            None => {
+                let old = std::mem::replace(texture, Arc::unwrap_or_clone(image));
+                !extends(texture, &old)
+            }
+        };
+
+        // Only in the font atlas is a transparent pixel unused.
+        is_overwritten || id != TextureId::default()
     }
 
     /// Returns the pixels in row-major order, each as `0x00RRGGBB`.
@@ -119,6 +141,11 @@ impl Raster {
 
     fn area_of(&self, shape: &ClippedShape) -> PixelArea {
         let bounds = shape.transform_after_tessellation * shape.shape.visual_bounding_rect();
+        // A text without glyphs has no bounds. Intersecting NaN with the clip rectangle would give all of the latter.
+        if bounds.any_nan() {
+            return PixelArea::default();
+        }
+
         let bounds = bounds.expand(SHAPE_MARGIN / self.pixels_per_point);
         let area = self.visible_area(bounds.intersect(shape.clip_rect));
         if area.is_empty() {
@@ -157,26 +184,29 @@ impl Raster {
         tiles
     }
 
-    /// Returns, for each row of tiles, the area from its first changed tile to its last.
-    fn damage_by_band(&self, tiles: &[u64]) -> Vec<Option<PixelArea>> {
+    /// Returns, for each row of tiles, its runs of changed tiles.
+    fn damage_by_band(&self, tiles: &[u64]) -> Vec<Vec<PixelArea>> {
         let [width, height] = self.size;
         let tiles_per_row = self.tiles_per_row();
-        let bands = tiles
-            .chunks(tiles_per_row)
-            .zip(self.tile_hashes.chunks(tiles_per_row))
-            .enumerate();
-        Vec::from_iter(bands.map(|(band, (now, before))| {
-            let differs = |tile: &usize| now[*tile] != before[*tile];
-            let first = (0..tiles_per_row).find(differs)?;
-            let last = (0..tiles_per_row).rfind(differs)?;
-            Some(PixelArea {
-                columns: first * TILE_WIDTH..width.min((last + 1) * TILE_WIDTH),
-                rows: band * TILE_HEIGHT..height.min((band + 1) * TILE_HEIGHT),
-            })
-        }))
+        let mut damage = vec![Vec::<PixelArea>::new(); height.div_ceil(TILE_HEIGHT)];
+
+        for tile in (0..tiles.len()).filter(|tile| tiles[*tile] != self.tile_hashes[*tile]) {
+            let band = tile / tiles_per_row;
+            let left = tile % tiles_per_row * TILE_WIDTH;
+            let right = width.min(left + TILE_WIDTH);
+
+            match damage[band].last_mut() {
+                Some(run) if run.columns.end == left => run.columns.end = right,
+                _ => damage[band].push(PixelArea {
+                    columns: left..right,
+                    rows: band * TILE_HEIGHT..height.min((band + 1) * TILE_HEIGHT),
+                }),
+            }
+        }
+        damage
     }
 
-    fn paint_primitive(&mut self, part: &ClippedPrimitive, damage: &[Option<PixelArea>]) {
+    fn paint_primitive(&mut self, part: &ClippedPrimitive, damage: &[Vec<PixelArea>]) {
         let Primitive::Mesh(mesh) = &part.primitive else {
             return;
         };
@@ -191,9 +221,9 @@ impl Raster {
                 let pos = vertex.pos * self.pixels_per_point;
                 Vertex { pos, ..vertex }
             });
-            if let Some(triangle) = Triangle::new(corners, &clip) {
+            if let Some(triangle) = Triangle::new(corners, texture, &clip) {
                 for area in damage_near(damage, &triangle.bounds) {
-                    triangle.paint(area, texture, &mut self.pixels, self.size[0]);
+                    triangle.paint(area, &mut self.pixels, self.size[0]);
                 }
             }
         }
@@ -213,9 +243,17 @@ fn patch(texture: &mut ColorImage, image: &ColorImage, [left, top]: [usize; 2]) 
     is_overwritten
 }
 
+/// Returns whether a texture keeps every pixel that was in use, as the font atlas does when it grows.
+fn extends(new: &ColorImage, old: &ColorImage) -> bool {
+    let mut pixels = old.pixels().iter().zip(new.pixels());
+    new.width() == old.width()
+        && new.height() >= old.height()
+        && pixels.all(|(old, new)| *old == Color32::TRANSPARENT || old == new)
+}
+
 /// Returns the damage in the rows of tiles that `area` overlaps.
 fn damage_near<'a>(
-    damage: &'a [Option<PixelArea>],
+    damage: &'a [Vec<PixelArea>],
     area: &PixelArea,
 ) -> impl Iterator<Item = &'a PixelArea> {
     damage[tile_range(&area.rows, TILE_HEIGHT)].iter().flatten()
@@ -228,87 +266,4 @@ fn tile_range(pixels: &Range<usize>, side: usize) -> Range<usize> {
 fn mix(hash: u64, word: u64) -> u64 {
     let mixed = (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     mixed ^ (mixed >> 29)
-}
-
-#[cfg(test)]
-mod tests {
-    use egui::{Align2, FontId, RawInput, pos2};
-
-    use super::*;
-
-    const SIZE: [usize; 2] = [300, 200];
-
-    fn frame(context: &Context, raster: &mut Raster, text: &str) -> Vec<PixelArea> {
-        let mut output = context.run_ui(RawInput::default(), |ui| {
-            let glass = Rect::from_min_max(pos2(10.0, 100.0), pos2(290.0, 190.0));
-            ui.painter()
-                .rect_filled(glass, 8.0, Color32::from_rgba_premultiplied(0, 0, 100, 100));
-            ui.painter().text(
-                pos2(5.0, 5.0),
-                Align2::LEFT_TOP,
-                text,
-                FontId::proportional(18.0),
-                Color32::WHITE,
-            );
-        });
-        raster.update_textures(&mut output.textures_delta);
-        raster.paint(context, SIZE, 1.0, output.shapes)
-    }
-
-    #[test]
-    fn an_incremental_repaint_matches_a_full_repaint() {
-        let context = Context::default();
-        let mut raster = Raster::default();
-        frame(&context, &mut raster, "Total 111111.22");
-        let damage = frame(&context, &mut raster, "Total 2.21");
-        assert_eq!(
-            Vec::from_iter(damage.iter().map(|area| area.rows.end)),
-            [32]
-        );
-        assert_eq!(frame(&context, &mut raster, "Total 2.21"), []);
-        let patched = raster.pixels.clone();
-        assert!(
-            patched[..32 * SIZE[0]]
-                .iter()
-                .any(|pixel| *pixel > 0x00f0_0000)
-        );
-        raster.size = [0, 0];
-        frame(&context, &mut raster, "Total 2.21");
-        assert!(raster.pixels == patched);
-    }
-
-    #[test]
-    fn shapes_that_move_swap_or_vanish_leave_no_trace() {
-        let context = Context::default();
-        let mut raster = Raster::default();
-        frame(&context, &mut raster, "");
-
-        for step in 0..200_u8 {
-            let at = 20.0 + f32::from(step / 3) * 0.7;
-            let mut shapes = Vec::from([Color32::RED, Color32::BLUE].map(|color| {
-                let circle = egui::Shape::circle_stroke(pos2(at, at), 9.0, (1.5, color));
-                ClippedShape::new(Rect::EVERYTHING, circle)
-            }));
-            match step % 3 {
-                0 => {}
-                1 => shapes.reverse(),
-                _ => shapes.truncate(1),
-            }
-
-            raster.paint(&context, SIZE, 1.0, shapes.clone());
-            let patched = raster.pixels.clone();
-            raster.size = [0, 0];
-            raster.paint(&context, SIZE, 1.0, shapes);
-            assert!(raster.pixels == patched, "step {step}");
-        }
-    }
-
-    #[test]
-    fn adjacent_triangles_neither_overlap_nor_leave_a_gap() {
-        let mut raster = Raster::default();
-        frame(&Context::default(), &mut raster, "");
-        for row in 110..180 {
-            assert_eq!(raster.pixels[row * SIZE[0]..][12..288], [100; 276]);
-        }
-    }
 }

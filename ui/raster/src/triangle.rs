@@ -5,20 +5,42 @@ use std::array::from_fn;
 use std::ops::Range;
 
 use egui::epaint::Vertex;
-use egui::{ColorImage, Pos2, Rect};
+use egui::{Color32, ColorImage, Pos2, Rect, pos2, vec2};
 
 use crate::PixelArea;
+use crate::color::Color;
 
-/// Red, green, blue and alpha, each from 0 to 255.
-type Channels = [u32; 4];
 /// The values interpolated across a triangle: four color channels, followed by the texture coordinates.
 type Varying = [f32; 6];
 
-pub(crate) struct Triangle {
-    /// The vertices, with positions in pixels.
-    corners: [Vertex; 3],
+/// The largest distance, in texels, at which a pixel still samples exactly one texel.
+const ALIGNMENT_ERROR_MAX: f32 = 1.0 / 64.0;
+
+pub(crate) struct Triangle<'a> {
+    /// The vertices in pixels, from top to bottom.
+    corners: [Pos2; 3],
+    texture: &'a ColorImage,
+    shading: Shading,
     /// The clipped bounding box, which is never empty.
     pub(crate) bounds: PixelArea,
+}
+
+/// The source of a triangle's colors. Most pixels belong to the first two kinds, which need no interpolation.
+enum Shading {
+    Flat(Color),
+    /// Each pixel shows the texel at a fixed offset from it.
+    Glyph {
+        tint: Color,
+        offset: [isize; 2],
+    },
+    Interpolated {
+        at_top: Varying,
+        per_x: Varying,
+        per_y: Varying,
+        /// The texel and the tint, each if it is the same everywhere.
+        texel: Option<Color>,
+        tint: Option<Color>,
+    },
 }
 
 impl PixelArea {
@@ -41,46 +63,37 @@ impl PixelArea {
     }
 }
 
-impl Triangle {
-    pub(crate) fn new(corners: [Vertex; 3], clip: &PixelArea) -> Option<Triangle> {
+impl<'a> Triangle<'a> {
+    /// Returns `None` if the triangle covers nothing within `clip`.
+    pub(crate) fn new(
+        mut corners: [Vertex; 3],
+        texture: &'a ColorImage,
+        clip: &PixelArea,
+    ) -> Option<Triangle<'a>> {
         let [a, b, c] = corners.map(|corner| corner.pos);
         let bounds = Rect::from_min_max(a.min(b).min(c), a.max(b).max(c));
         let bounds = PixelArea::covered_by(bounds).intersect(clip);
-        (!bounds.is_empty()).then_some(Triangle { corners, bounds })
+        if bounds.is_empty() {
+            return None;
+        }
+
+        corners.sort_unstable_by(|one, other| one.pos.y.total_cmp(&other.pos.y));
+        Some(Triangle {
+            corners: corners.map(|corner| corner.pos),
+            texture,
+            shading: Shading::new(&corners, texture)?,
+            bounds,
+        })
     }
 
     /// Paints the part of the triangle within `area` into a buffer that is `width` pixels wide.
-    pub(crate) fn paint(
-        &self,
-        area: &PixelArea,
-        texture: &ColorImage,
-        pixels: &mut [u32],
-        width: usize,
-    ) {
+    pub(crate) fn paint(&self, area: &PixelArea, pixels: &mut [u32], width: usize) {
         let area = self.bounds.intersect(area);
         if area.is_empty() {
             return;
         }
-        let mut corners = self.corners;
-        corners.sort_unstable_by(|one, other| one.pos.y.total_cmp(&other.pos.y));
-        let [top, middle, bottom] = corners.map(|corner| corner.pos);
-        let near = middle - top;
-        let far = bottom - top;
-        let size = near.x * far.y - near.y * far.x;
-        if size == 0.0 {
-            return;
-        }
-        let [a, b, c] = corners.map(|corner| varying(&corner, texture));
-        let per_x: Varying = from_fn(|i| ((b[i] - a[i]) * far.y - (c[i] - a[i]) * near.y) / size);
-        let per_y: Varying = from_fn(|i| ((c[i] - a[i]) * near.x - (b[i] - a[i]) * far.x) / size);
-        let texel = corners
-            .iter()
-            .all(|corner| corner.uv == corners[0].uv)
-            .then(|| sample(texture, &a));
-        let flat = match texel {
-            Some(texel) if a == b && a == c => Some(tinted(texel, &a)),
-            _ => None,
-        };
+
+        let [top, middle, bottom] = self.corners;
         for row in area.rows {
             let y = row as f32 + 0.5;
             let long = edge_x_at(top, bottom, y);
@@ -89,28 +102,111 @@ impl Triangle {
             } else {
                 edge_x_at(middle, bottom, y)
             };
-            let columns = intersect_ranges(
-                &covered_pixels(long.min(short), long.max(short)),
-                &area.columns,
-            );
-            let Some(span) = pixels[row * width..].get_mut(columns.clone()) else {
-                continue;
+
+            let (left, right) = if long < short {
+                (long, short)
+            } else {
+                (short, long)
             };
-            if let Some(opaque @ [.., 255]) = flat {
-                span.fill(blend_over(opaque, 0));
-                continue;
+            let columns = intersect_ranges(&covered_pixels(left, right), &area.columns);
+            if !columns.is_empty() {
+                let start = columns.start;
+                self.paint_span(&mut pixels[row * width..][columns], start, row);
             }
-            for (pixel, column) in span.iter_mut().zip(columns) {
-                let right = column as f32 + 0.5 - top.x;
-                let down = y - top.y;
-                let here = from_fn(|i| a[i] + per_x[i] * right + per_y[i] * down);
-                let texel = texel.unwrap_or_else(|| sample(texture, &here));
-                if texel != [0; 4] {
-                    *pixel = blend_over(tinted(texel, &here), *pixel);
+        }
+    }
+
+    fn paint_span(&self, span: &mut [u32], column: usize, row: usize) {
+        match self.shading {
+            Shading::Flat(color) if color.is_opaque() => span.fill(color.over(0)),
+            Shading::Flat(color) => {
+                for pixel in span {
+                    *pixel = color.over(*pixel);
+                }
+            }
+            Shading::Glyph {
+                tint,
+                offset: [right, down],
+            } => {
+                let start = row.wrapping_add_signed(down) * self.texture.width()
+                    + column.wrapping_add_signed(right);
+                for (pixel, texel) in span.iter_mut().zip(&self.texture.pixels()[start..]) {
+                    if *texel != Color32::TRANSPARENT {
+                        *pixel = Color::from(*texel).tinted(tint).over(*pixel);
+                    }
+                }
+            }
+            Shading::Interpolated {
+                at_top,
+                per_x,
+                per_y,
+                texel,
+                tint,
+            } => {
+                let top = self.corners[0];
+                let down = row as f32 + 0.5 - top.y;
+                for (pixel, column) in span.iter_mut().zip(column as i32..) {
+                    let right = column as f32 + 0.5 - top.x;
+                    let here = |i: usize| at_top[i] + per_x[i] * right + per_y[i] * down;
+
+                    let texel = texel.unwrap_or_else(|| sample(self.texture, here(4), here(5)));
+                    let tint = tint
+                        .unwrap_or_else(|| Color::from_rgba(from_fn(|i| (here(i) + 0.5) as u8)));
+                    *pixel = texel.tinted(tint).over(*pixel);
                 }
             }
         }
     }
+}
+
+impl Shading {
+    /// Returns `None` if the corners lie on one line.
+    fn new(corners: &[Vertex; 3], texture: &ColorImage) -> Option<Shading> {
+        let [top, middle, bottom] = corners;
+        let near = middle.pos - top.pos;
+        let far = bottom.pos - top.pos;
+        let size = near.x * far.y - near.y * far.x;
+        if size == 0.0 {
+            return None;
+        }
+
+        let [a, b, c] = corners.map(|corner| varying(&corner, texture));
+        let has_one_texel = top.uv == middle.uv && top.uv == bottom.uv;
+        let has_one_tint = top.color == middle.color && top.color == bottom.color;
+        let texel = has_one_texel.then(|| sample(texture, a[4], a[5]));
+        let tint = has_one_tint.then(|| Color::from(top.color));
+
+        Some(match (texel, tint) {
+            (Some(texel), Some(tint)) => Shading::Flat(texel.tinted(tint)),
+            (None, Some(tint)) if let Some(offset) = texel_offset(corners, texture) => {
+                Shading::Glyph { tint, offset }
+            }
+            _ => Shading::Interpolated {
+                at_top: a,
+                per_x: from_fn(|i| ((b[i] - a[i]) * far.y - (c[i] - a[i]) * near.y) / size),
+                per_y: from_fn(|i| ((c[i] - a[i]) * near.x - (b[i] - a[i]) * far.x) / size),
+                texel,
+                tint,
+            },
+        })
+    }
+}
+
+/// Returns the offset from a pixel to its texel, if the triangle copies a part of the texture without scaling it.
+fn texel_offset(corners: &[Vertex; 3], texture: &ColorImage) -> Option<[isize; 2]> {
+    let size = vec2(texture.width() as f32, texture.height() as f32);
+    let offset_of = |corner: &Vertex| corner.uv.to_vec2() * size - corner.pos.to_vec2();
+    let offset = offset_of(&corners[0]).round();
+
+    let whole = Rect::from_min_max(Pos2::ZERO, pos2(1.0, 1.0));
+    let is_aligned = |corner: &Vertex| {
+        whole.contains(corner.uv)
+            && (offset_of(corner) - offset).abs().max_elem() < ALIGNMENT_ERROR_MAX
+    };
+    corners
+        .iter()
+        .all(is_aligned)
+        .then_some([offset.x as isize, offset.y as isize])
 }
 
 fn intersect_ranges(one: &Range<usize>, other: &Range<usize>) -> Range<usize> {
@@ -139,32 +235,19 @@ fn varying(corner: &Vertex, texture: &ColorImage) -> Varying {
     [red, green, blue, alpha, x - 0.5, y - 0.5]
 }
 
-/// Samples a texture with bilinear filtering at a precision of 1/16 texel. Glyphs align with whole texels.
-fn sample(texture: &ColorImage, &[.., x, y]: &Varying) -> Channels {
+/// Samples a texture with bilinear filtering at a precision of 1/16 texel.
+#[inline(always)]
+fn sample(texture: &ColorImage, x: f32, y: f32) -> Color {
     let [x, y] = [x, y].map(|at| (at * 16.0 + 0.5) as u32);
     let texel = |right: u32, down: u32| {
         let column = ((x / 16 + right) as usize).min(texture.width() - 1);
         let row = ((y / 16 + down) as usize).min(texture.height() - 1);
-        texture[(column, row)].to_array().map(u32::from)
+        Color::from(texture.pixels()[row * texture.width() + column])
     };
-    if (x % 16, y % 16) == (0, 0) {
-        return texel(0, 0);
-    }
-    let lerp = |one: Channels, other: Channels, part: u32| -> Channels {
-        from_fn(|i| one[i] * (16 - part) + other[i] * part)
-    };
-    let [above, below] = [0, 1].map(|down| lerp(texel(0, down), texel(1, down), x % 16));
-    lerp(above, below, y % 16).map(|sum| (sum + 128) / 256)
-}
 
-fn tinted(texel: Channels, tint: &Varying) -> Channels {
-    from_fn(|i| (texel[i] * u32::from((tint[i] + 0.5) as u8) + 127) / 255)
-}
-
-fn blend_over([red, green, blue, alpha]: Channels, under: u32) -> u32 {
-    let channel = |value: u32, shift: u32| {
-        let through = (((under >> shift) & 255) * (255 - alpha) + 127) / 255;
-        (value + through).min(255) << shift
-    };
-    channel(red, 16) | channel(green, 8) | channel(blue, 0)
+    Color::bilinear(
+        [[texel(0, 0), texel(1, 0)], [texel(0, 1), texel(1, 1)]],
+        x % 16,
+        y % 16,
+    )
 }
