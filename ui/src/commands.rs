@@ -509,7 +509,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     Menu::Returns.row(Action::LastReceipt, "action-last-receipt", Icon::Receipt).sends(&["receipt"]),
     Menu::Returns.row(Action::ReturnWithoutReceipt, "action-return-without-receipt", Icon::PackageOpen).permission(Permission::ReturnUnreceipted)
         .sends(&["return-unreceipted"]),
-    Menu::Returns.row(Action::Receipts, "action-receipts", Icon::Search).sends(&["receipts", "receipt"]),
+    Menu::Returns.row(Action::Receipts, "action-receipts", Icon::Search).sends(&["receipts", "receipt", "invoices", "issue-invoice", "cancel-invoice", "send-invoice"]),
     Menu::Returns.row(Action::BottleReturn, "action-bottle-return", Icon::Recycle).permission(Permission::BottleReturn).sends(&["bottle-return"]),
     row(Action::VoidReceipt, "action-void-receipt", Icon::Ban).key(Key::Ctrl('U')).permission(Permission::VoidReceipt).sends(&["void-receipt"]),
     row(Action::ReturnItems, "action-return-items", Icon::Undo2).sends(&["return", "return-lines"]),

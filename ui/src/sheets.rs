@@ -17,6 +17,7 @@ pub(crate) mod exceptions;
 pub mod form;
 mod guide;
 pub(crate) mod help;
+mod invoice;
 pub(crate) mod item_editor;
 mod item_fields;
 pub(crate) mod item_search;

@@ -130,6 +130,8 @@ impl TestLane {
                 store.attach_terminal(None);
                 self.edit_settings(|settings| settings.standalone_terminal = true);
             }
+            "@fallback" => self.edit_settings(|settings| settings.standalone_terminal = true),
+            "@country" => self.edit_settings(|settings| settings.country = "US".parse().ok()),
             "@points-and-ebt" => self.edit_settings(|settings| {
                 let rule = TenderRule {
                     only: Some(catalog::ItemFilter {
@@ -176,11 +178,15 @@ impl TestLane {
             "@approved-offline" => self.approve_card("stores"),
             "@declined" => self.answer_card(CardResponse::Declined {
                 reason: "declined".to_owned(),
-                by_issuer: true,
+                cause: model::DeclineCause::Issuer,
             }),
             "@terminal-restarted" => self.answer_card(CardResponse::Declined {
                 reason: "the terminal was restarted".to_owned(),
-                by_issuer: false,
+                cause: model::DeclineCause::Other,
+            }),
+            "@unreachable" => self.answer_card(CardResponse::Declined {
+                reason: "the card terminal cannot be reached".to_owned(),
+                cause: model::DeclineCause::Unreachable,
             }),
             "@in-doubt" => self.answer_card(CardResponse::Unknown {
                 reason: "Connection refused (os error 111)".to_owned(),

@@ -28,6 +28,8 @@ pub fn handle(
             }
         },
     }
+    let forms = card_providers::ALL.iter().map(|it| it.form(language));
+    setup.providers = forms.collect();
     Ok(DeviceReply::Setup(Box::new(setup.clone())))
 }
 

@@ -65,7 +65,9 @@ fn address(setup: &DeviceSetup, kind: DeviceKind) -> Option<&str> {
     match (kind, &setup.terminal) {
         (DeviceKind::Printer, _) => Some(&setup.printer.as_ref()?.address),
         (DeviceKind::Scale, _) => Some(&setup.scale.as_ref()?.address),
-        (DeviceKind::Terminal, TerminalSetup::Integrated { address, .. }) => Some(address),
+        (DeviceKind::Terminal, TerminalSetup::Integrated { values, .. }) => {
+            Some(values.text(api::TerminalValues::ADDRESS))
+        }
         (DeviceKind::Terminal, TerminalSetup::None | TerminalSetup::Standalone) => None,
         (DeviceKind::Mail, _) => {
             Some(setup.mail.server.as_str()).filter(|server| !server.is_empty())
@@ -190,10 +192,12 @@ impl DevicesSheet {
                 self.editor = None;
                 cx.set_unsaved(false);
             }
-            ("nexo", Some(_)) => self.editor = Some(Editor::Nexo),
-            ("adyen", Some(_)) => self.editor = Some(Editor::Adyen),
             (_, Some(editor)) => {
-                if let Some(change) = editor.change(id, cx) {
+                let Some(setup) = &self.setup else { return };
+
+                if let Some(provider) = Editor::open_provider(id, setup, cx) {
+                    self.editor = Some(provider);
+                } else if let Some(change) = editor.change(id, setup, cx) {
                     cx.request("save", query(DeviceRequest::Save(Box::new(change))));
                 }
             }
@@ -238,6 +242,11 @@ impl Sheet for DevicesSheet {
             SheetEvent::Pressed(id) => self.press(id, cx),
             SheetEvent::Reply(tag, QueryReply::Devices(reply)) => match reply {
                 DeviceReply::Setup(setup) => {
+                    let fields = setup.providers.iter().flat_map(|form| &form.fields);
+                    for field in fields.filter(|field| field.kind.is_hidden()) {
+                        cx.set(&field.id, "");
+                    }
+
                     self.setup = Some(*setup);
                     if let Some(editor) = self.editor.take() {
                         cx.set(editors::SECRET, "");

@@ -122,6 +122,7 @@ impl ReceiptsSheet {
             button("email", "action-email")
                 .icon(Icon::Mail)
                 .enabled(selected.is_some() && model.is_offered(Action::Email)),
+            button("invoice", "receipts-invoice").icon(Icon::FileText),
             button("gift", "action-gift-receipt").icon(Icon::Gift),
             button("print", "receipts-print")
                 .icon(Icon::Printer)
@@ -142,6 +143,7 @@ impl ReceiptsSheet {
         match button {
             "void" => cx.open(void_form(cx.model, &found.receipt, receipt)),
             "email" => cx.open(email_form(cx.model, &found.receipt, receipt)),
+            "invoice" => cx.open(super::invoice::InvoiceSheet::new(receipt)),
             "return" => cx.leave_for(Query::Receipt { receipt }),
             "gift" | "print" => {
                 let variant = match button {

@@ -73,6 +73,16 @@ fn cash_form(model: &Model, title_id: &'static str, reasons: &'static [CashReaso
         }))
     };
 
+    // "Pay in" and "Pay out" state what happens to the amount. For the safe, only the reason does.
+    let label = move |model: &Model, values: &FieldValues| {
+        let id = if reasons == SAFE_REASONS {
+            reasons.iter().find(|it| it.0 == values.text(REASON))?.0
+        } else {
+            title_id
+        };
+        amount_label(model.localize(id), "amount")(model, values)
+    };
+
     let amount = SheetField::amount("amount", model.localize("prompt-amount")).required();
     FormSheet::new(model, title_id, title_id, build)
         .block(amount)
@@ -81,7 +91,7 @@ fn cash_form(model: &Model, title_id: &'static str, reasons: &'static [CashReaso
             &Vec::from_iter(reasons.iter().map(|it| it.0)),
         ))
         .block(model.text_field("note", "exceptions-note").without_scans())
-        .commits(amount_label(model.localize(title_id), "amount"))
+        .commits(label)
 }
 
 /// Parses a time such as `14:30`, `14.30`, `1430` or `2:30 PM`, and returns it as `14:30`.

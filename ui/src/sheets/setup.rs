@@ -18,6 +18,7 @@ use crate::sheet::{FieldValues, Page, Sheet, SheetContext, SheetEvent};
 use crate::state::Model;
 
 const TAX_INCLUDED: &str = "tax-included";
+const ROUNDS_CASH: &str = "rounds-cash";
 const PIN_AGAIN: &str = "pin-again";
 const NEXT: &str = "next";
 const BACK: &str = "back";
@@ -103,6 +104,7 @@ impl SetupSheet {
         let zone = local.or_else(|| country.time_zones().next());
         cx.set(TIME_ZONE, zone.unwrap_or_default());
         cx.set_on(TAX_INCLUDED, !country.adds_sales_tax());
+        cx.set_on(ROUNDS_CASH, false);
         let rates = country.vat().map(|vat| vat.rates).unwrap_or_default();
         for index in 0..rate_count(country) {
             let text = rates
@@ -125,6 +127,7 @@ impl SetupSheet {
             language: fields::language(values),
             tax_rates,
             tax_included: values.is_on(TAX_INCLUDED),
+            rounds_cash: values.is_on(ROUNDS_CASH),
             owner_name: values.string(OWNER),
             pin: Pin(values.string(PIN)),
             with_sample_data: self.items == ItemSource::Sample,

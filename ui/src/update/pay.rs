@@ -4,8 +4,8 @@
 //! lane refuses the tender if either has changed. An amount that was typed is used or reported, never ignored.
 
 use model::{
-    CardEvent, CardOperation, CardResponse, Command, Event, PaymentMethod, PricingCommand, Refusal,
-    TenderCommand, TenderLocation,
+    CardEvent, CardOperation, CardResponse, Command, DeclineCause, Event, PaymentMethod,
+    PricingCommand, Refusal, TenderCommand, TenderLocation,
 };
 use money::Money;
 
@@ -247,6 +247,9 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
     let was_canceled = std::mem::take(&mut model.payment.is_card_canceled);
     match &request.outcome(response) {
         CardResponse::Declined { .. } if was_canceled => model.inform("card-canceled"),
+        CardResponse::Declined { .. } if model.standalone_request().is_some() => {
+            model.play_sound(Sound::Stop)
+        }
         // The lane may already be trying a refund in place of a declined reversal.
         CardResponse::Declined { .. }
             if model
@@ -258,10 +261,10 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
             let message = model.localize("card-not-reversed");
             model.alert(NoticeKind::Failed, message, &capitalize(reason));
         }
-        CardResponse::Declined { reason, by_issuer } => {
+        CardResponse::Declined { reason, cause } => {
             let failure = match request.operation {
                 CardOperation::Reject { .. } => CardFailure::OverOfflineLimit,
-                _ if *by_issuer => CardFailure::Declined,
+                _ if *cause == DeclineCause::Issuer => CardFailure::Declined,
                 _ => CardFailure::NotCompleted,
             };
             show_failure(model, failure, request.operation.amount(), reason)
@@ -295,6 +298,7 @@ pub(super) fn handle_view(model: &mut Model) {
             warning: PaymentWarning::UnfinishedChange,
             attempt,
         }) => model.pending_approval.is_none() || model.shown_sale() != Some(attempt.sale),
+        Some(PaymentPanel::Failed { .. }) if model.standalone_request().is_some() => true,
         Some(PaymentPanel::Confirm { .. } | PaymentPanel::Failed { .. }) => model.cart().is_none(),
         _ => false,
     };

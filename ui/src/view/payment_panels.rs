@@ -101,6 +101,11 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
     .show(c, rect);
 }
 
+fn has_connected_terminal(c: &Canvas<'_>) -> bool {
+    let view = c.model.view.as_ref();
+    view.is_some_and(|view| view.tenders.terminal == CardTerminalKind::Integrated)
+}
+
 /// Asks for the outcome on the standalone terminal. `amount` is negative for a refund.
 pub fn show_standalone(c: &mut Canvas<'_>, rect: Rect, amount: Money) {
     let (id, kind, approve) = if amount.is_negative() {
@@ -109,7 +114,12 @@ pub fn show_standalone(c: &mut Canvas<'_>, rect: Rect, amount: Money) {
         ("standalone-charge", BannerKind::Card, ButtonKind::Confirm)
     };
 
-    let title = t!(c, id, amount = amount.abs());
+    let is_fallback = !amount.is_negative() && has_connected_terminal(c);
+    let title = if is_fallback {
+        t!(c, "standalone-fallback", amount = amount)
+    } else {
+        t!(c, id, amount = amount.abs())
+    };
     let approved = format!(
         "{} {}",
         c.localize("standalone-approved"),
@@ -118,6 +128,8 @@ pub fn show_standalone(c: &mut Canvas<'_>, rect: Rect, amount: Money) {
     let is_taken_over = c.model.cart().is_some_and(|cart| cart.takeovers > 0);
     let hint = if is_taken_over {
         "standalone-taken-over-hint"
+    } else if is_fallback {
+        "standalone-fallback-hint"
     } else {
         "standalone-hint"
     };
@@ -187,12 +199,9 @@ pub fn show_card_request(c: &mut Canvas<'_>, rect: Rect, open: &PendingCardReque
         } else {
             "card-maybe-refunded"
         };
-        let has_terminal = c
-            .model
-            .view
-            .iter()
-            .any(|view| view.tenders.terminal == CardTerminalKind::Integrated);
-        let hint = if has_terminal {
+        let hint = if !is_charge {
+            "card-refund-doubt"
+        } else if has_connected_terminal(c) {
             "card-doubt"
         } else {
             "card-doubt-no-terminal"

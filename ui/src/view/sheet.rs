@@ -217,18 +217,33 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         &page.summary
     };
 
-    let widths: Vec<f32> = (page.footer.iter())
-        .map(|button| pen.button_width(button).max(FOOTER_BUTTON_WIDTH_MIN))
-        .collect();
     let reserved = if page.summary.is_empty() { 0.0 } else { 220.0 };
-    let room = footer.width() - reserved - SPACE_M * widths.len() as f32;
-    let scale = (room / widths.iter().sum::<f32>()).min(1.0);
+    let room = footer.width() - reserved - SPACE_M * page.footer.len() as f32;
+    // Beside the sale, the key that commits the form has the whole width for its result.
+    let is_wide = page.is_beside_sale && page.footer.len() == 1;
+
+    let mut buttons = page.footer.clone();
+    let mut widths = Vec::from_iter(
+        buttons
+            .iter()
+            .map(|button| pen.button_width(button).max(FOOTER_BUTTON_WIDTH_MIN)),
+    );
+    let mut scale = 1.0;
+    if widths.iter().sum::<f32>() > room && !is_wide {
+        // The labels need the room more than the icons and the shortcuts do.
+        for (button, width) in buttons.iter_mut().zip(&mut widths) {
+            button.key = None;
+            if !button.is_icon_only {
+                button.icon = None;
+            }
+            *width = pen.button_width(button);
+        }
+        scale = room / widths.iter().sum::<f32>();
+    }
 
     let mut place = footer;
-    for (button, width) in page.footer.iter().zip(widths).rev() {
+    for (button, width) in buttons.iter().zip(widths).rev() {
         let rest = &mut place;
-        // Beside the sale, the key that commits the form has the whole width for its result.
-        let is_wide = page.is_beside_sale && page.footer.len() == 1;
         let width = if is_wide {
             footer.width()
         } else {
@@ -240,17 +255,7 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
             rest.with_min_x(rest.right() - width)
         };
 
-        if scale < 1.0 && !is_wide {
-            // The label needs the room more than the icon and the shortcut do.
-            let mut bare = button.clone();
-            bare.key = None;
-            if !bare.is_icon_only {
-                bare.icon = None;
-            }
-            pen.button(place, &bare);
-        } else {
-            pen.button(place, button);
-        }
+        pen.button(place, button);
 
         if button.is_apart {
             rest.min.x = place.right() + SPACE_L;

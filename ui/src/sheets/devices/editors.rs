@@ -1,13 +1,16 @@
 //! The pages that set up one device each.
 
 use api::{
-    AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceSecret, DeviceSetup,
-    DiscoveredDevices, PrinterKind, PrinterSetup, ScaleSetup, TerminalSetup,
+    DeviceCandidate, DeviceChange, DeviceKind, DeviceSecret, DeviceSetup, DiscoveredDevices,
+    FieldKind, FormField, PrinterKind, PrinterSetup, ProviderForm, ScaleSetup, TerminalSetup,
+    TerminalValues,
 };
 use catalog::{MailSecurity, MailServer};
 use lucide_icons::Icon;
 
-use crate::sheet::{FieldValues, Page, PageBlock, SheetButton, SheetContext, SheetField, Tone};
+use crate::sheet::{
+    FieldValues, Page, PageBlock, SheetButton, SheetContext, SheetField, SheetFieldKind, Tone,
+};
 use crate::state::Model;
 
 pub const ADDRESS: &str = "address";
@@ -19,6 +22,7 @@ pub const CANDIDATE: &str = "found:";
 /// The option for a Star printer.
 pub const STAR: &str = "devices-printer-star";
 const REMOVE: &str = "remove";
+const FALLBACK: &str = "fallback";
 
 const ENCRYPTIONS: [(&str, MailSecurity); 3] = [
     ("starttls", MailSecurity::Starttls),
@@ -37,8 +41,8 @@ const PRINTER_KINDS: [(&str, PrinterKind); 3] = [
 pub enum Editor {
     Printer,
     TerminalKind,
-    Nexo,
-    Adyen,
+    /// The terminal of the provider at this position in [`DeviceSetup::providers`].
+    Provider(usize),
     Scale,
     Mail,
 }
@@ -66,17 +70,7 @@ impl Editor {
                 Editor::Scale
             }
 
-            DeviceKind::Terminal => {
-                cx.set("version", "1");
-                if let TerminalSetup::Integrated { name, adyen, .. } = &setup.terminal {
-                    cx.set("name", name);
-                    if let Some(adyen) = adyen {
-                        cx.set("key", &adyen.key_identifier);
-                        cx.set("version", adyen.key_version.to_string());
-                    }
-                }
-                Editor::TerminalKind
-            }
+            DeviceKind::Terminal => Editor::TerminalKind,
 
             DeviceKind::Mail => {
                 let mail = &setup.mail;
@@ -96,17 +90,55 @@ impl Editor {
         }
     }
 
+    /// Fills in a provider's fields, unless `id` names no provider.
+    pub fn open_provider(
+        id: &str,
+        setup: &DeviceSetup,
+        cx: &mut SheetContext<'_>,
+    ) -> Option<Editor> {
+        let position = setup
+            .providers
+            .iter()
+            .position(|form| form.provider == id)?;
+        let form = &setup.providers[position];
+
+        for field in &form.fields {
+            let initial = match stored_values(form, setup) {
+                Some(values) => values.text(&field.id),
+                None if field.kind == FieldKind::Count => "1",
+                None => "",
+            };
+            cx.set(&field.id, initial);
+        }
+
+        let has_fallback = matches!(
+            setup.terminal,
+            TerminalSetup::Standalone
+                | TerminalSetup::Integrated {
+                    has_fallback: true,
+                    ..
+                }
+        );
+        cx.set_on(FALLBACK, has_fallback);
+        Some(Editor::Provider(position))
+    }
+
     pub fn kind(self) -> DeviceKind {
         match self {
             Editor::Printer => DeviceKind::Printer,
-            Editor::TerminalKind | Editor::Nexo | Editor::Adyen => DeviceKind::Terminal,
+            Editor::TerminalKind | Editor::Provider(_) => DeviceKind::Terminal,
             Editor::Scale => DeviceKind::Scale,
             Editor::Mail => DeviceKind::Mail,
         }
     }
 
     /// Returns the change that a button asks for, or `None` after marking an invalid field.
-    pub fn change(self, button: &str, cx: &mut SheetContext<'_>) -> Option<DeviceChange> {
+    pub fn change(
+        self,
+        button: &str,
+        setup: &DeviceSetup,
+        cx: &mut SheetContext<'_>,
+    ) -> Option<DeviceChange> {
         let values = cx.values();
         let text = |id| values.string(id);
         let address = text(ADDRESS);
@@ -127,16 +159,21 @@ impl Editor {
             }
             Editor::TerminalKind if is_kept => DeviceChange::Terminal(TerminalSetup::Standalone),
             Editor::TerminalKind => DeviceChange::Terminal(TerminalSetup::None),
-            Editor::Nexo | Editor::Adyen => DeviceChange::Terminal(TerminalSetup::Integrated {
-                name: text("name"),
-                address,
-                adyen: (self == Editor::Adyen).then(|| AdyenSetup {
-                    key_identifier: text("key"),
-                    key_version: values.count("version").unwrap_or_default(),
-                    passphrase: DeviceSecret(text(SECRET)),
-                    certificate_file: text("certificate"),
-                }),
-            }),
+            Editor::Provider(position) => {
+                let form = &setup.providers[position];
+                let mut values = TerminalValues::default();
+                for field in &form.fields {
+                    values.set(&field.id, cx.text(&field.id));
+                }
+
+                let provider = form.provider.clone();
+                let has_fallback = cx.values().is_on(FALLBACK);
+                DeviceChange::Terminal(TerminalSetup::Integrated {
+                    provider,
+                    values,
+                    has_fallback,
+                })
+            }
             Editor::Mail if is_kept => {
                 let Ok(port) = u16::try_from(values.count("port").unwrap_or(0)) else {
                     cx.reject("port", "devices-port-invalid");
@@ -181,7 +218,10 @@ impl Editor {
         };
 
         let mut page = match self {
-            Editor::TerminalKind => return terminal_kinds(model, &setup.terminal),
+            Editor::TerminalKind => return terminal_kinds(model, setup),
+            Editor::Provider(position) => {
+                provider_page(model, &setup.providers[position], setup, found)
+            }
             Editor::Printer => model
                 .page("devices-printer")
                 .block(candidates(model, values, found.map(|it| &*it.printers)))
@@ -214,17 +254,7 @@ impl Editor {
                     )
                     .required(),
                 ]),
-            Editor::Nexo | Editor::Adyen => {
-                let title = if self == Editor::Nexo {
-                    "devices-nexo"
-                } else {
-                    "devices-adyen"
-                };
-                model.page(title).field_row([
-                    address("devices-address", "192.168.1.20").hint(t("devices-terminal-help")),
-                    model.text_field("name", "devices-terminal-id").required(),
-                ])
-            }
+
             Editor::Mail => mail_page(
                 model,
                 setup,
@@ -232,10 +262,10 @@ impl Editor {
             ),
         };
 
-        if self == Editor::Adyen {
-            page = with_adyen_fields(page, model, setup, found);
-        }
-        if matches!(self, Editor::Printer | Editor::Scale | Editor::Adyen) {
+        let has_certificate = page
+            .fields()
+            .any(|field| matches!(field.kind, SheetFieldKind::List(_)));
+        if has_certificate || matches!(self, Editor::Printer | Editor::Scale) {
             let search = model.button("search", "devices-search");
             page = page.button(search.icon(Icon::RefreshCw).enabled(found.is_some()));
         }
@@ -269,12 +299,11 @@ fn candidates(model: &Model, values: &FieldValues, found: Option<&[DeviceCandida
     PageBlock::Tiles(tiles.collect())
 }
 
-fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
-    let current = match current {
+fn terminal_kinds(model: &Model, setup: &DeviceSetup) -> Page {
+    let current = match &setup.terminal {
         TerminalSetup::None => REMOVE,
         TerminalSetup::Standalone => "standalone",
-        TerminalSetup::Integrated { adyen: None, .. } => "nexo",
-        TerminalSetup::Integrated { .. } => "adyen",
+        TerminalSetup::Integrated { provider, .. } => provider,
     };
 
     let tile = |id, icon, label, detail| {
@@ -282,32 +311,24 @@ fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
             .tile_button(id, icon, label, detail)
             .selected(id == current)
     };
-    let tiles = vec![
-        tile(
-            "standalone",
-            Icon::Calculator,
-            "devices-standalone",
-            "devices-standalone-help",
-        ),
-        tile(
-            "nexo",
-            Icon::Network,
-            "devices-nexo",
-            "devices-integrated-help",
-        ),
-        tile(
-            "adyen",
-            Icon::CreditCard,
-            "devices-adyen",
-            "devices-integrated-help",
-        ),
-        tile(
-            REMOVE,
-            Icon::Ban,
-            "devices-terminal-none",
-            "devices-terminal-none-help",
-        ),
-    ];
+    let mut tiles = vec![tile(
+        "standalone",
+        Icon::Calculator,
+        "devices-standalone",
+        "devices-standalone-help",
+    )];
+    tiles.extend(setup.providers.iter().map(|form| {
+        SheetButton::new(&form.provider, &form.title)
+            .icon(Icon::CreditCard)
+            .detail(model.localize("devices-integrated-help"))
+            .selected(form.provider == current)
+    }));
+    tiles.push(tile(
+        REMOVE,
+        Icon::Ban,
+        "devices-terminal-none",
+        "devices-terminal-none-help",
+    ));
 
     model
         .page("devices-terminal")
@@ -315,48 +336,59 @@ fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
         .block(model.note("devices-terminal-kinds-help", Tone::Info))
 }
 
-fn secret_field(model: &Model, label: &'static str, is_stored: bool) -> SheetField {
+fn secret_field(model: &Model, field: SheetField, is_stored: bool) -> SheetField {
     let placeholder = if is_stored {
         model.localize("devices-unchanged")
     } else {
         ""
     };
-    model
-        .text_field(SECRET, label)
-        .masked()
-        .placeholder(placeholder)
+    field.masked().placeholder(placeholder)
 }
 
-fn with_adyen_fields(
-    page: Page,
+/// Returns the register's current values, if its terminal is this provider's.
+fn stored_values<'a>(form: &ProviderForm, setup: &'a DeviceSetup) -> Option<&'a TerminalValues> {
+    match &setup.terminal {
+        TerminalSetup::Integrated {
+            provider, values, ..
+        } if *provider == form.provider => Some(values),
+        _ => None,
+    }
+}
+
+fn provider_page(
     model: &Model,
+    form: &ProviderForm,
     setup: &DeviceSetup,
     found: Option<&DiscoveredDevices>,
 ) -> Page {
-    let is_stored = matches!(
-        setup.terminal,
-        TerminalSetup::Integrated { adyen: Some(_), .. }
-    );
+    let is_stored = stored_values(form, setup).is_some();
+    let to_field = |FormField {
+                        id,
+                        kind,
+                        label,
+                        hint,
+                    }: &FormField| {
+        let field = match kind {
+            FieldKind::Text => SheetField::text(id, label).required(),
+            FieldKind::Optional => SheetField::text(id, label),
+            FieldKind::Count => SheetField::count(id, label).required(),
+            FieldKind::Secret => secret_field(model, SheetField::text(id, label), is_stored),
+            FieldKind::Certificate => {
+                let files = found.iter().flat_map(|found| &found.certificates);
+                let files = files.map(|file| (file.address.as_str(), file.name.as_str()));
+                let kept = is_stored.then(|| ("", model.localize("devices-unchanged")));
+                SheetField::list(id, label, kept.into_iter().chain(files)).required()
+            }
+        };
+        field.hint(hint.as_deref().unwrap_or_default())
+    };
 
-    let files = found.iter().flat_map(|found| &found.certificates);
-    let files = files.map(|file| (file.address.as_str(), file.name.as_str()));
-    let kept = is_stored.then(|| ("", model.localize("devices-unchanged")));
-    let certificate = SheetField::list(
-        "certificate",
-        model.localize("devices-certificate"),
-        kept.into_iter().chain(files),
-    );
-
-    page.field_row([
-        model.text_field("key", "devices-key-id").required(),
-        SheetField::count("version", model.localize("devices-key-version")).required(),
-    ])
-    .field_row([
-        secret_field(model, "devices-passphrase", is_stored),
-        certificate
-            .hint(model.localize("devices-certificate-help"))
-            .required(),
-    ])
+    let fallback = SheetField::toggle(FALLBACK, model.localize("devices-fallback"));
+    let rows = form.fields.chunks(2);
+    rows.fold(Page::new(&form.title), |page, row| {
+        page.field_row(row.iter().map(to_field))
+    })
+    .block(fallback.hint(model.localize("devices-fallback-help")))
 }
 
 fn mail_page(model: &Model, setup: &DeviceSetup, server: SheetField) -> Page {
@@ -374,7 +406,11 @@ fn mail_page(model: &Model, setup: &DeviceSetup, server: SheetField) -> Page {
         ])
         .field_row([
             model.text_field("user", "devices-mail-user"),
-            secret_field(model, "devices-mail-password", setup.has_mail_password),
+            secret_field(
+                model,
+                model.text_field(SECRET, "devices-mail-password"),
+                setup.has_mail_password,
+            ),
         ])
         .field_row([
             SheetField::choice(

@@ -7,8 +7,8 @@ use lucide_icons::Icon;
 use money::Unit;
 
 use super::{
-    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, RESTORE_STORE, SHUT_DOWN,
-    SetupSheet, Step, TAX_INCLUDED, WIFI, country, rate_count,
+    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, RESTORE_STORE, ROUNDS_CASH,
+    SHUT_DOWN, SetupSheet, Step, TAX_INCLUDED, WIFI, country, rate_count,
 };
 use crate::sheet::{FieldValues, Figure, Page, PageBlock, SheetField, Tone};
 use crate::sheets::backup::key_page;
@@ -146,11 +146,16 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
         Figure::new(model.localize("setup-weight"), model.localize(unit)),
     ];
 
-    page.field_row([list, zone])
+    let mut page = page
+        .field_row([list, zone])
         .field_row(rates)
         .block(model.note(rates_note, Tone::Muted))
-        .block(included)
-        .block(fields::fiscal_notice(model, country))
+        .block(included);
+    if country.optional_cash_rounding_minor().is_some() {
+        let label = model.localize("setup-rounds-cash");
+        page = page.block(SheetField::toggle(ROUNDS_CASH, label));
+    }
+    page.block(fields::fiscal_notice(model, country))
         .side(PageBlock::Facts(facts))
 }
 

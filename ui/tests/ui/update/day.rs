@@ -181,3 +181,9 @@ fn a_second_count_says_what_the_first_has_taken_out() {
     ))
     .assert_shows("set $40.00 aside");
 }
+
+#[test]
+fn the_safes_button_names_the_chosen_reason() {
+    super::harness::as_manager("!Safe [amount=450.00] [reason=reason-count-safe]")
+        .assert_shows("Count the safe $450.00");
+}

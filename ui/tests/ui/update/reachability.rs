@@ -50,6 +50,7 @@ const SCRIPTS: &[&str] = &[
     "!BottleReturn {10005} <Enter> !RefundToOtherTender 1 <Enter>",
     "{10001} <Enter> <Shift+F12> !Print !Email ada@example.com <Enter> !VoidReceipt 1 <Enter> <Ctrl+Enter>",
     "77000071 <Enter> !DismissScan",
+    "@country @printer {10001} <Enter> <Shift+F12> !Receipts [invoice] [name=Playhouse] [address=Bath] [issue] [print] [cancel] [confirm]",
     "{10001} <Enter> <Shift+F12> !LastReceipt !RefundAmount 1.00 <Ctrl+Enter>",
     "@standalone {10001} <Enter> <Shift+F12> !LastReceipt !CorrectTender <Ctrl+Enter>",
     "{10004} <Enter> SPRING <Enter> 10% <F6> <Ctrl+Enter> !VoidLast !VoidLast !ExplainPrice",

@@ -64,6 +64,18 @@ fn the_machines_time_zone_suggests_the_country_and_unknown_rates_are_asked_for()
 }
 
 #[test]
+fn a_us_store_chooses_whether_it_rounds_cash() {
+    setup("[new-store] [country=US]").assert_shows("nearest 5 cents");
+
+    for (choice, rounds_cash) in [("", false), ("[rounds-cash=on]", true)] {
+        let answers = format!("[country=US] [rate-1=8] {choice}");
+        let checkout = setup(&CREATE_STORE.replace("[country=DE]", answers.trim_end()));
+        let new = checkout.lane().machine.new_store.clone().unwrap();
+        assert_eq!(new.rounds_cash, rounds_cash);
+    }
+}
+
+#[test]
 fn any_country_and_time_zone_can_be_found_by_typing() {
     setup("[new-store] [country] cote <Enter> [time-zone] kolk <Enter>").assert_texts(&[
         "<Côte d’Ivoire>",
