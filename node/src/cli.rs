@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::commands::{
     self, access, backup, block_on, diagnose, employee, enroll, exceptions, gift_cards, hq, import,
     invite, join, lane, office, printer, promotions, recover, restore, retire, scale, schema,
-    status, store, terminal, verify, window,
+    status, store, stripe, terminal, verify, window,
 };
 use crate::releases::{self, Releases, fetch, launcher};
 use crate::report::{Exit, Report};
@@ -29,7 +29,7 @@ const EXIT_CODES: &str = "Exit codes:\n  0  Success\n  1  The command failed; th
 const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
     (
         "Commands for trying Lanemesh",
-        &["demo", "terminal", "scale"],
+        &["demo", "terminal", "stripe", "scale"],
     ),
     (
         "Commands for installers",
@@ -148,6 +148,8 @@ enum Command {
     Printer(printer::PrinterArgs),
     /// Run a simulated card terminal, to test declined payments and lost responses.
     Terminal(terminal::TerminalArgs),
+    /// Check the integration against a Stripe test account, or simulate one.
+    Stripe(stripe::StripeArgs),
     /// Run a simulated scale.
     Scale(scale::ScaleArgs),
     /// Back up the store, or list or check its backups.
@@ -271,6 +273,7 @@ pub fn run() -> ExitCode {
         Command::Diagnose(args) => block_on(diagnose::run(&args)),
         Command::Exceptions(args) => block_on(exceptions::run(&args)),
         Command::Printer(args) => block_on(printer::run(&args)),
+        Command::Stripe(args) => stripe::run(&args, json),
         Command::Terminal(args) => terminal::run(&args, json),
         Command::Scale(args) => scale::run(&args),
         Command::Backup(args) => backup::run(&args),

@@ -22,6 +22,7 @@ static MANUAL: Manual = embed![
     "owners/ordering.md",
     "owners/receiving.md",
     "owners/costs.md",
+    "owners/invoices.md",
     "owners/labels.md",
     "owners/shelf-prices.md",
     "owners/accounting.md",

@@ -50,9 +50,9 @@ pub struct HqArgs {
     /// The PEM file of the certificate's private key.
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
     tls_key: Option<PathBuf>,
-    /// A file with the HMAC key of Adyen's webhook, which reports the results of offline card payments.
-    #[arg(long, value_name = "FILE")]
-    adyen_key: Option<PathBuf>,
+    /// A file with the HMAC key of the card provider's webhook, which reports the results of offline card payments.
+    #[arg(long, value_name = "FILE", alias = "adyen-key")]
+    webhook_key: Option<PathBuf>,
     /// The maximum number of open connections. It is lowered if the open-file limit requires that.
     #[arg(
         long,
@@ -164,11 +164,15 @@ fn link(dir: &Path) -> Result<Report> {
     Ok(Report::ok(&url, json!({ "url": url })))
 }
 
-fn read_adyen_keys(file: &Path) -> Result<hq_http::WebhookKeys> {
+/// Returns a verifier from the first provider that accepts the keys in a file.
+fn read_webhook_keys(file: &Path) -> Result<cards::WebhookVerifier> {
     let read = || {
-        std::fs::read_to_string(file)?
-            .parse()
-            .map_err(anyhow::Error::msg)
+        let text = std::fs::read_to_string(file)?;
+        let attempts = card_providers::webhooks().map(|webhook| (webhook.read_keys)(&text));
+        let keys = attempts
+            .reduce(Result::or)
+            .context("no card provider sends webhooks")?;
+        keys.map_err(anyhow::Error::msg)
     };
     read().with_context(|| format!("cannot use the key in {}", file.display()))
 }
@@ -180,7 +184,11 @@ fn config(args: &HqArgs, dir: &Path) -> Result<HqConfig> {
         None => TlsMode::Auto,
     };
     Ok(HqConfig {
-        adyen_keys: args.adyen_key.as_deref().map(read_adyen_keys).transpose()?,
+        card_webhook: args
+            .webhook_key
+            .as_deref()
+            .map(read_webhook_keys)
+            .transpose()?,
         database: args.database.clone(),
         tls,
         public_url: args.public_url.clone(),

@@ -16,6 +16,10 @@ use crate::production::{
 };
 use crate::report::Report;
 
+/// Enough file descriptors for every connection budget to be full, with about half left for the lane itself. The
+/// back office inherits the limit.
+const OPEN_FILES_NEEDED: u64 = 4096;
+
 pub(super) mod first_run;
 pub(super) mod start_fault;
 pub mod supervisor;
@@ -62,6 +66,15 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     }
     restart_on_panic();
     let _log = log_to_files(&args.dir, "lane");
+    if let Some(limit) = platform::process::raise_open_file_limit(OPEN_FILES_NEEDED)
+        && limit < OPEN_FILES_NEEDED
+    {
+        tracing::warn!(
+            limit,
+            "a flood of connections could use up the open-file limit: raise it to {OPEN_FILES_NEEDED}"
+        );
+    }
+
     // If this start hangs, an outdated "in use" would hide the recoveries.
     if start_fault::read(&args.dir) == Some(api::StartFault::InUse) {
         start_fault::clear(&args.dir);

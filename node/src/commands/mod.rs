@@ -24,6 +24,7 @@ pub mod scale;
 pub mod schema;
 pub mod status;
 pub mod store;
+pub mod stripe;
 pub mod terminal;
 pub mod verify;
 pub mod window;

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::report::Report;
 
 /// The interval for polling the simulator's charges and display.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The commands that the terminal accepts on stdin, one per line.
 const USAGE: &str = "Type a command to choose how the terminal handles subsequent payments:\n  approve         \
@@ -183,12 +183,12 @@ impl EventCursor {
 
 /// Prints one line per event: JSON on stderr, or human-readable text on stdout.
 #[derive(Clone, Copy)]
-struct EventPrinter {
-    json: bool,
+pub(super) struct EventPrinter {
+    pub json: bool,
 }
 
 impl EventPrinter {
-    fn print_line(self, value: Value, text: &str) {
+    pub fn print_line(self, value: Value, text: &str) {
         // Ignore write errors, which mean that the reader has closed our output.
         let _ = if self.json {
             writeln!(std::io::stderr(), "{value}")

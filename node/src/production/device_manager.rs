@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use api::{
-    DeviceChange, DeviceKind, DeviceReply, DeviceRequest, DeviceSecret, DeviceSetup, LaneProblem,
-    TerminalSetup,
+    DeviceChange, DeviceKind, DeviceReply, DeviceRequest, DeviceSecret, DeviceSetup, FieldKind,
+    LaneProblem, TerminalSetup,
 };
 use catalog::{Language, MailSecurity, MailServer, Record, Settings, is_email};
 use devices::scale::{ScaleAddress, ScaleError};
@@ -19,15 +19,15 @@ use i18n::{Text, device, mail};
 use lane::{CardTerminal, Email, Identity, Lane, Mailer, ReceiptPrinter, Scale};
 use ledger::AuditedChange;
 use model::Refusal;
-use providers::{DiskError, SharedDisk};
+use providers::SharedDisk;
 use tokio::sync::Mutex;
 
-use super::LaneOptions;
 use super::mail::SmtpMailer;
 use super::printer::EscposPrinter;
 use super::scale::ToledoScale;
-use super::terminal::NexoTerminal;
-use stored::{StoredDevices, StoredTerminal};
+use super::terminal::TerminalConfig;
+use super::{LaneOptions, StartError};
+use stored::StoredDevices;
 
 pub struct DeviceManager {
     dir: PathBuf,
@@ -63,7 +63,12 @@ impl DeviceManager {
         disk: &SharedDisk,
         options: &LaneOptions,
         identity: &Identity,
-    ) -> Result<(Arc<DeviceManager>, InitialDevices), DiskError> {
+    ) -> Result<(Arc<DeviceManager>, InitialDevices), StartError> {
+        if let Some(terminal) = TerminalConfig::from_options(options) {
+            let connected = terminal.connect(identity);
+            connected.map_err(|text| StartError::Terminal(text.localize(Language::English)))?;
+        }
+
         let stored = StoredDevices::read(disk)?;
         let manager = DeviceManager {
             dir: dir.to_owned(),
@@ -73,7 +78,7 @@ impl DeviceManager {
         };
         let devices = InitialDevices {
             printer: manager.printer(&stored),
-            terminal: manager.terminal(&stored, identity).map(|it| it as _),
+            terminal: manager.terminal(&stored, identity),
             scale: manager.scale(&stored).map(|it| it as _),
         };
         Ok((Arc::new(manager), devices))
@@ -122,12 +127,50 @@ impl DeviceManager {
         Some(Arc::new(ToledoScale(address)))
     }
 
-    fn terminal(&self, stored: &StoredDevices, identity: &Identity) -> Option<Arc<NexoTerminal>> {
-        let (address, transport) = match &self.options.terminal {
-            Some(address) => (address.clone(), self.options.terminal_key.clone()),
-            None => stored.terminal.as_ref()?.connection().ok()?,
-        };
-        Some(Arc::new(NexoTerminal::new(&address, transport, identity)))
+    fn terminal_config(&self, stored: &StoredDevices) -> Option<TerminalConfig> {
+        TerminalConfig::from_options(&self.options).or_else(|| stored.terminal.clone())
+    }
+
+    fn terminal(
+        &self,
+        stored: &StoredDevices,
+        identity: &Identity,
+    ) -> Option<Arc<dyn CardTerminal>> {
+        self.terminal_config(stored)?.connect(identity).ok()
+    }
+
+    /// Completes the setup that a manager has entered. Omitted values are taken from `previous`, if the window never
+    /// saw them or has no field for them.
+    async fn set_up_terminal(
+        &self,
+        lane: &Lane,
+        mut entered: TerminalConfig,
+        previous: Option<TerminalConfig>,
+    ) -> Result<TerminalConfig, DeviceFailure> {
+        let provider = entered.provider()?;
+        let previous = previous.filter(|previous| previous.provider == entered.provider);
+        let mut values = previous.map(|previous| previous.values).unwrap_or_default();
+
+        for field in provider.fields() {
+            let text = entered.values.text(field.id).trim();
+            if text.is_empty() && field.kind.is_hidden() {
+                continue;
+            }
+
+            if field.kind == FieldKind::Certificate {
+                let read = || discover::read_certificate(&self.dir, text);
+                let certificate = tokio::task::block_in_place(read);
+                values.set(field.id, certificate.ok_or(device::INVALID_CERTIFICATE)?);
+            } else {
+                values.set(field.id, text);
+            }
+        }
+
+        let view = lane.store.view().borrow().clone();
+        let label = format!("{}, {}", view.store_name, view.lane_name);
+        entered.values = provider.pair(values, label, view.language).await?;
+        entered.connect(lane.store.identity())?;
+        Ok(entered)
     }
 
     fn overridden(&self) -> Vec<DeviceKind> {
@@ -154,19 +197,18 @@ impl DeviceManager {
             .to_string(),
             in_pounds: scale.in_pounds,
         });
-        let terminal = match (&options.terminal, &stored.terminal) {
-            (Some(terminal), _) => TerminalSetup::Integrated {
-                name: terminal.name.clone(),
-                address: terminal.address.to_string(),
-                adyen: None,
-            },
-            (None, Some(terminal)) => terminal.to_setup(),
-            (None, None) if settings.standalone_terminal => TerminalSetup::Standalone,
-            (None, None) => TerminalSetup::None,
+        let terminal = match self.terminal_config(stored) {
+            Some(terminal) => terminal.to_setup(settings.standalone_terminal),
+            None if settings.standalone_terminal => TerminalSetup::Standalone,
+            None => TerminalSetup::None,
         };
+        let forms = card_providers::ALL
+            .iter()
+            .map(|provider| provider.form(settings.language));
         DeviceSetup {
             printer: printer.or_else(|| stored.printer.clone()),
             terminal,
+            providers: forms.collect(),
             scale: scale.or_else(|| stored.scale.clone()),
             mail: (*settings.mail).clone(),
             has_mail_password: self.mailer().password(&settings.mail).is_some(),
@@ -199,12 +241,25 @@ impl DeviceManager {
                 new.scale = scale;
                 DeviceKind::Scale
             }
+            DeviceChange::Terminal(_) if self.options.terminal.is_some() => {
+                return Err(device::OVERRIDDEN.into());
+            }
+            DeviceChange::Terminal(TerminalSetup::Integrated {
+                provider,
+                values,
+                has_fallback,
+            }) => {
+                standalone = Some(has_fallback);
+                let entered = TerminalConfig { provider, values };
+                new.terminal = Some(
+                    self.set_up_terminal(lane, entered, new.terminal.take())
+                        .await?,
+                );
+                DeviceKind::Terminal
+            }
             DeviceChange::Terminal(setup) => {
-                let is_standalone = setup == TerminalSetup::Standalone;
-                let previous = new.terminal.take();
-                let read = || StoredTerminal::from_setup(setup, previous, &self.dir);
-                new.terminal = tokio::task::block_in_place(read)?;
-                standalone = new.terminal.is_none().then_some(is_standalone);
+                new.terminal = None;
+                standalone = Some(setup == TerminalSetup::Standalone);
                 DeviceKind::Terminal
             }
         };
@@ -252,9 +307,7 @@ impl DeviceManager {
                 .attach_scale(self.scale(stored).map(|it| it as _)),
             DeviceKind::Terminal => {
                 let terminal = self.terminal(stored, lane.store.identity());
-                lane.checkout
-                    .attach_terminal(terminal.map(|it| it as _))
-                    .await?;
+                lane.checkout.attach_terminal(terminal).await?;
             }
             DeviceKind::Mail => {}
         }
@@ -305,7 +358,7 @@ impl DeviceManager {
                 if lane.store.working_register().cards.in_flight.is_some() {
                     return Err(device::TERMINAL_IN_USE.into());
                 }
-                let checked = terminal.check(lane.store.view().borrow().now, language);
+                let checked = terminal.check(lane.store.view().borrow().now.unix_ms, language);
                 checked.await?;
                 Ok(device::TERMINAL_READY.localize(language).to_owned())
             }

@@ -1,17 +1,24 @@
 //! Writes logs to daily files in the lane's data directory, which keeps the terminal readable.
 
+use std::collections::HashMap;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use tracing::callsite::Identifier;
+use tracing::{Event, Level, Subscriber};
 use tracing_appender::non_blocking::{NonBlockingBuilder, WorkerGuard};
 use tracing_appender::rolling::{Builder, Rotation};
 use tracing_subscriber::filter::{LevelFilter, Targets};
-use tracing_subscriber::layer::SubscriberExt;
+use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 
 /// The number of daily log files to keep.
 const LOG_FILES_MAX: usize = 14;
 /// The number of lines that may wait for the disk. The queue is allocated at startup.
 const QUEUED_LINES_MAX: usize = 8_192;
+/// The number of warnings that one statement may log per [`WARNING_PERIOD`].
+const WARNINGS_MAX: u32 = 60;
+const WARNING_PERIOD: Duration = Duration::from_secs(60);
 /// The log filter used when `LANEMESH_LOG` is not set. It logs our crates at `info` and libraries at `warn`.
 /// Names match by prefix, so `lane` also covers `lane_http` and `lanemesh`.
 /// openraft's replication would warn several times a second about every lane that is switched off.
@@ -27,6 +34,34 @@ pub struct LogGuard(());
 impl Drop for LogGuard {
     fn drop(&mut self) {
         flush();
+    }
+}
+
+/// Drops warnings that repeat too often. A stranger can cause some with a single packet, also in libraries, and could
+/// otherwise fill the disk.
+#[derive(Default)]
+struct WarningLimit {
+    /// The start of each statement's current period, and its warnings since then.
+    periods: Mutex<HashMap<Identifier, (Instant, u32)>>,
+}
+
+impl<S: Subscriber> Layer<S> for WarningLimit {
+    fn event_enabled(&self, event: &Event<'_>, _: Context<'_, S>) -> bool {
+        if *event.metadata().level() != Level::WARN {
+            return true;
+        }
+
+        let now = Instant::now();
+        let mut periods = self.periods.lock();
+        let (start, count) = periods
+            .entry(event.metadata().callsite())
+            .or_insert((now, 0));
+        if now >= *start + WARNING_PERIOD {
+            (*start, *count) = (now, 0);
+        }
+
+        *count = count.saturating_add(1);
+        *count <= WARNINGS_MAX
     }
 }
 
@@ -66,10 +101,34 @@ pub fn to_files(dir: &Path, name: &str) -> Option<LogGuard> {
         .with_max_level(LevelFilter::TRACE)
         .with_writer(writer)
         .finish()
+        .with(WarningLimit::default())
         .with(filter);
     if tracing::subscriber::set_global_default(subscriber).is_err() {
         eprintln!("logging is already initialized");
     }
     *WRITER.lock() = Some(guard);
     Some(LogGuard(()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_warning_is_limited_and_hides_no_other() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let subscriber = tracing_subscriber::fmt().with_writer(file.reopen().unwrap());
+        let subscriber = subscriber.finish().with(WarningLimit::default());
+
+        tracing::subscriber::with_default(subscriber, || {
+            for _ in 0..1_000 {
+                tracing::warn!("a bad packet");
+            }
+            tracing::warn!("a full disk");
+        });
+
+        let log = std::fs::read_to_string(file.path()).unwrap();
+        assert_eq!(log.matches("a bad packet").count(), WARNINGS_MAX as usize);
+        assert!(log.contains("a full disk"));
+    }
 }

@@ -47,7 +47,7 @@ pub use restart::{
     PANIC_EXIT_CODE, RestartBackoff, RunOutcome, keep_running, restart_on_panic, restart_process,
     stop_restarting,
 };
-pub use terminal::TerminalAddress;
+
 pub use user_files::find_user_files;
 
 /// The version of this software.
@@ -136,6 +136,8 @@ pub enum StartError {
     ApiPort { port: u16, reason: String },
     #[error("'{0}' is not a valid setting in {name}", name = test_overrides::VARIABLE)]
     TestOverride(String),
+    #[error("--terminal or --terminal-key is not valid: {0}")]
+    Terminal(&'static str),
 }
 
 /// An open data directory, with its key and network, for a lane that is about to run or join.
@@ -266,13 +268,12 @@ pub struct LaneOptions {
     /// Serve Prometheus metrics at this address, such as 0.0.0.0:9464. Anyone who can reach it can read them.
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub metrics: Option<std::net::SocketAddr>,
-    /// The name and address of the lane's nexo card terminal, such as POI-1@192.168.1.20:10000.
-    #[arg(long, value_name = "NAME@ADDRESS:PORT")]
-    pub terminal: Option<TerminalAddress>,
-    /// The credentials for an Adyen terminal, which uses HTTPS: a TOML file with key_identifier, key_version,
-    /// passphrase and root_certificate.
+    /// The name and address of the lane's card terminal, such as POI-1@192.168.1.20:10000.
+    #[arg(long, value_name = "NAME@ADDRESS", value_parser = terminal::parse_address)]
+    pub terminal: Option<cards::TerminalValues>,
+    /// A TOML file with the credentials for the terminal's provider. Without one, the terminal speaks plain nexo.
     #[arg(long, value_name = "FILE", requires = "terminal", value_parser = terminal::read_key)]
-    pub terminal_key: Option<Arc<dyn devices::nexo::TerminalTransport>>,
+    pub terminal_key: Option<cards::TerminalValues>,
     /// The lane's ESC/POS receipt printer: a network address (192.168.1.50), a USB device (/dev/usb/lp0), a
     /// serial port (serial:/dev/ttyS0:9600), or a file (./printouts.txt).
     #[arg(long, value_name = "DEVICE")]
@@ -373,10 +374,7 @@ pub async fn start_lane_with(
     let serving = lane_http::serve(listener, lane.clone(), token);
     let metrics = (options.metrics).map(|address| lane_http::serve_metrics(address, lane.clone()));
     let api = tokio::spawn(async move {
-        if let (Err(error), _) = tokio::join!(serving, futures::future::OptionFuture::from(metrics))
-        {
-            tracing::error!(%error, "the local API stopped");
-        }
+        tokio::join!(serving, futures::future::OptionFuture::from(metrics));
     })
     .abort_handle();
 

@@ -1,174 +1,98 @@
-//! The lane's networked card terminal.
+//! A card terminal's setup, as it is stored or given on the command line.
 
-use std::net::SocketAddr;
-use std::str::FromStr;
 use std::sync::Arc;
-use std::time::Duration;
 
-use catalog::Language;
-use devices::nexo::{Terminal, TerminalPreferences, TerminalSettings, TerminalTransport};
-use futures::future::BoxFuture;
-use lane::{CardTerminal, DeliveryState, Identity};
-use model::{CardRequest, CardResponse, LocalTime};
-use tokio::sync::oneshot;
+use cards::{CardProvider, CardTerminal, TerminalSite, TerminalValues};
+use i18n::{Text, device};
+use lane::Identity;
+use serde::{Deserialize, Serialize};
 
-use super::RELEASE_VERSION;
+use super::{LaneOptions, RELEASE_VERSION};
 
-/// The name and address of a lane's terminal, written as `NAME@ADDRESS:PORT`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TerminalAddress {
-    /// The name configured on the terminal.
-    pub name: String,
-    pub address: SocketAddr,
+#[derive(Clone, Serialize, Deserialize)]
+pub struct TerminalConfig {
+    pub provider: String,
+    pub values: TerminalValues,
 }
 
-impl FromStr for TerminalAddress {
-    type Err = String;
+impl TerminalConfig {
+    /// Returns the terminal on the command line, if there is one. Its credentials tell which provider it belongs to.
+    pub fn from_options(options: &LaneOptions) -> Option<TerminalConfig> {
+        let address = options.terminal.as_ref()?;
+        let mut values = options.terminal_key.clone().unwrap_or_default();
+        let provider = card_providers::for_credentials(&values)?.id().to_owned();
 
-    fn from_str(text: &str) -> Result<TerminalAddress, String> {
-        let wrong = || "write it as POI-1@192.168.1.20:10000".to_owned();
-        let (name, address) = text.rsplit_once('@').ok_or_else(wrong)?;
-        let name_fits = !name.is_empty() && name.chars().count() <= 40;
-        match address.parse() {
-            Ok(address) if name_fits => Ok(TerminalAddress {
-                name: name.to_owned(),
-                address,
-            }),
-            _ => Err(wrong()),
+        values.extend((**address).clone());
+        Some(TerminalConfig { provider, values })
+    }
+
+    pub fn provider(&self) -> Result<&'static dyn CardProvider, Text> {
+        card_providers::find(&self.provider).ok_or(device::NOT_SET_UP)
+    }
+
+    pub fn connect(&self, lane: &Identity) -> Result<Arc<dyn CardTerminal>, Text> {
+        let site = TerminalSite {
+            lane: lane.lane,
+            lane_number: lane.number,
+            release: RELEASE_VERSION,
+        };
+        self.provider()?.connect(&self.values, &site)
+    }
+
+    /// Returns the setup without its secrets.
+    pub fn to_setup(&self, has_fallback: bool) -> api::TerminalSetup {
+        let fields = self
+            .provider()
+            .map_or(&[][..], |provider| provider.fields());
+        let mut values = self.values.clone();
+        for field in fields.iter().filter(|field| field.kind.is_hidden()) {
+            values.remove(field.id);
         }
+
+        api::TerminalSetup::Integrated {
+            provider: self.provider.clone(),
+            values,
+            has_fallback,
+        }
+    }
+
+    /// Returns `NAME@ADDRESS`.
+    pub fn describe(&self) -> String {
+        let [name, address] =
+            [TerminalValues::NAME, TerminalValues::ADDRESS].map(|id| self.values.text(id));
+        format!("{name}@{address}")
     }
 }
 
-/// Reads the `--terminal-key` file. Errors never quote the file, because it contains the passphrase.
-pub fn read_key(file: &str) -> Result<Arc<dyn TerminalTransport>, String> {
+/// Parses `--terminal`.
+pub fn parse_address(text: &str) -> Result<TerminalValues, String> {
+    let (name, address) = text
+        .rsplit_once('@')
+        .ok_or("write it as POI-1@192.168.1.20:10000")?;
+
+    let mut values = TerminalValues::default();
+    values.set(TerminalValues::NAME, name);
+    values.set(TerminalValues::ADDRESS, address);
+    Ok(values)
+}
+
+/// Reads the `--terminal-key` file. Errors never quote the file, because it contains secrets.
+pub fn read_key(file: &str) -> Result<TerminalValues, String> {
     let text = std::fs::read_to_string(file).map_err(|error| error.to_string())?;
-    let config = toml::from_str(&text).map_err(|error| error.message().to_owned())?;
-    let transport = adyen::AdyenTransport::new(&config).map_err(|error| error.to_string())?;
-    Ok(Arc::new(transport))
-}
+    let table: toml::Table = toml::from_str(&text).map_err(|error| error.message().to_owned())?;
 
-/// A nexo card terminal. Each request runs on a detached thread.
-pub struct NexoTerminal {
-    name: String,
-    terminal: Terminal,
-    /// The same terminal with a shorter timeout, for requests that do not wait for a customer.
-    quick: Terminal,
-    /// The same terminal with very short timeouts, for display updates that nobody waits for.
-    display: Terminal,
-}
-
-impl NexoTerminal {
-    pub fn new(
-        at: &TerminalAddress,
-        transport: Option<Arc<dyn TerminalTransport>>,
-        lane: &Identity,
-    ) -> NexoTerminal {
-        let settings = TerminalSettings {
-            address: at.address,
-            // Include the lane id to keep requests unique, because a lane that rejoins the store restarts its
-            // request numbers at 1.
-            sale_id: format!("{}-{}", lane.number, lane.lane.short()),
-            poi_id: at.name.clone(),
-            connect_timeout: Duration::from_secs(3),
-            response_timeout: Duration::from_secs(150),
-            recovery_timeout: Duration::from_secs(15),
-            poll_interval: Duration::from_secs(2),
-        };
-        let quick = TerminalSettings {
-            response_timeout: Duration::from_secs(20),
-            ..settings.clone()
-        };
-        let display = TerminalSettings {
-            connect_timeout: Duration::from_millis(300),
-            response_timeout: Duration::from_millis(500),
-            ..settings.clone()
-        };
-        NexoTerminal {
-            name: at.name.clone(),
-            terminal: Terminal::new(settings).with_transport(transport.clone()),
-            quick: Terminal::new(quick).with_transport(transport.clone()),
-            display: Terminal::new(display).with_transport(transport),
+    let mut values = TerminalValues::default();
+    for (id, value) in table {
+        match value {
+            toml::Value::String(text) => values.set(&id, text),
+            other => values.set(&id, other.to_string()),
         }
     }
 
-    /// Checks that the terminal responds and can reach its acquirer. The error is a localized message.
-    pub fn check(
-        &self,
-        now: LocalTime,
-        language: Language,
-    ) -> BoxFuture<'static, Result<(), String>> {
-        let terminal = self.quick.with_preferences(TerminalPreferences {
-            language,
-            ..TerminalPreferences::default()
-        });
-        let failed = i18n::terminal::NO_RESULT.localize(language).to_owned();
-        spawn_request(Err(failed), move || {
-            terminal.check_ready(&iso_8601(now), RELEASE_VERSION)
-        })
+    if card_providers::for_credentials(&values).is_none() {
+        return Err(
+            "no card provider has these keys: see the manual's page on card terminals".to_owned(),
+        );
     }
-}
-
-/// Runs a terminal request on its own thread. Returns `fallback` if the thread ends without a result.
-fn spawn_request<T: Send + 'static>(
-    fallback: T,
-    request: impl FnOnce() -> T + Send + 'static,
-) -> BoxFuture<'static, T> {
-    let (sender, response) = oneshot::channel();
-    std::thread::spawn(move || {
-        // The receiver is gone if the lane is closing. The lane then queries the outcome at its next start.
-        let _ = sender.send(request());
-    });
-    Box::pin(async move { response.await.unwrap_or(fallback) })
-}
-
-impl CardTerminal for NexoTerminal {
-    fn name(&self) -> &str {
-        &self.name
-    }
-
-    fn route(&self) -> String {
-        self.terminal.route()
-    }
-
-    fn send_request(
-        &self,
-        request: &CardRequest,
-        delivery: DeliveryState,
-        style: TerminalPreferences,
-    ) -> BoxFuture<'static, CardResponse> {
-        let terminal = self.terminal.with_preferences(style);
-        let request = request.clone();
-        let at = iso_8601(request.at);
-        let reason = "the request's thread ended".to_owned();
-
-        spawn_request(CardResponse::Unknown { reason }, move || match delivery {
-            DeliveryState::NotSent => terminal.execute_request(&request, &at, RELEASE_VERSION),
-            DeliveryState::MaybeSent => terminal.recover_outcome(&request, &at, RELEASE_VERSION),
-        })
-    }
-
-    fn prompt(&self) -> Option<String> {
-        self.terminal.prompt()
-    }
-
-    fn show_text(&self, rows: Vec<String>) -> BoxFuture<'static, bool> {
-        let terminal = self.display.clone();
-        spawn_request(false, move || terminal.show_to_customer(&rows).is_ok())
-    }
-
-    fn abort_request(&self, request: &CardRequest) {
-        let terminal = self.terminal.clone();
-        let request = request.clone();
-        std::thread::spawn(move || {
-            if let Err(error) = terminal.cancel_request(&request) {
-                tracing::warn!(%error, "cannot send the abort request to the card terminal");
-            }
-        });
-    }
-}
-
-fn iso_8601(at: LocalTime) -> String {
-    jiff::Timestamp::from_millisecond(i64::try_from(at.unix_ms).unwrap_or(i64::MAX))
-        .unwrap_or_default()
-        .to_string()
+    Ok(values)
 }

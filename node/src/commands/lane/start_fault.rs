@@ -60,6 +60,7 @@ fn classify(error: &StartError) -> StartFault {
         StartError::Lane(error) | StartError::Repairable(error) => classify_lane(error),
         StartError::Mesh(MeshError::BadKey { .. }) => StartFault::Damaged,
         StartError::ApiPort { .. }
+        | StartError::Terminal(_)
         | StartError::Mesh(
             MeshError::PortInUse { .. } | MeshError::Listen { .. } | MeshError::Transport(_),
         ) => StartFault::Network,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::{Duration, SystemTime};
 
+use acceptor::Slot;
 use api::link::{HEARTBEAT_INTERVAL, LinkKey};
 use api::request::{self, Routed};
 use api::{
@@ -24,8 +25,6 @@ use super::{LaneArgs, first_run, start_fault};
 use crate::commands::window::link::{self, LinkReader, LinkWriter};
 use crate::production::RunningLane;
 
-/// The pause after a failure to accept a connection.
-const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The time that a reply gets to reach the window before the lane restarts.
 const REPLY_DELAY: Duration = Duration::from_millis(500);
 /// How long a lane that cannot start waits before it restarts.
@@ -145,18 +144,19 @@ impl Host {
     }
 
     async fn accept(self: Arc<Self>, listener: TcpListener, address: LinkKey) {
-        let mut windows = JoinSet::new();
-        loop {
-            match listener.accept().await {
-                Ok((stream, _)) => drop(windows.spawn(self.clone().serve(stream, address))),
-                Err(_) => tokio::time::sleep(ACCEPT_RETRY_DELAY).await,
-            }
-            while windows.try_join_next().is_some() {}
-        }
+        let serve = move |stream, slot| self.clone().serve(stream, slot, address);
+        acceptor::serve(listener, serve).await;
     }
 
-    async fn serve(self: Arc<Self>, stream: TcpStream, address: LinkKey) -> io::Result<()> {
+    async fn serve(
+        self: Arc<Self>,
+        stream: TcpStream,
+        slot: Slot,
+        address: LinkKey,
+    ) -> io::Result<()> {
         let (reader, writer) = link::accept(stream, address).await?;
+        slot.authenticate("window");
+
         let (responses, outbox) = mpsc::channel(UNANSWERED_MAX);
         let (commands, queue) = mpsc::channel(UNANSWERED_MAX);
         // Run commands in a separate task, so that they are executed even if the window dies.

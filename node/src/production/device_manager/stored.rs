@@ -3,43 +3,26 @@
 //! Invariant: a stored address is a network address or names a printer port or a serial port. Only the command
 //! line can make a lane write to any other file.
 
-use std::net::{IpAddr, SocketAddr};
-use std::path::Path;
-use std::sync::Arc;
-
-use adyen::{AdyenConfig, AdyenTransport};
-use api::{AdyenSetup, DeviceKind, PrinterKind, PrinterSetup, ScaleSetup, TerminalSetup};
-use devices::nexo::TerminalTransport;
+use api::{DeviceKind, PrinterKind, PrinterSetup, ScaleSetup};
 use devices::printer::PrinterAddress;
 use devices::scale::ScaleAddress;
 use i18n::{Text, device};
 use providers::{DiskError, SharedDisk};
 use serde::{Deserialize, Serialize};
 
-use super::discover::{self, is_printer_port, is_serial_port};
-use crate::production::TerminalAddress;
+use super::discover::{is_printer_port, is_serial_port};
+use crate::production::terminal::TerminalConfig;
 
 const FILE_NAME: &str = "devices.json";
-/// The ports of terminals whose address has none.
-const NEXO_PORT: u16 = 10_000;
-const ADYEN_PORT: u16 = 8443;
+
 const ADDRESS_BYTES_MAX: usize = 200;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct StoredDevices {
     pub printer: Option<PrinterSetup>,
-    pub terminal: Option<StoredTerminal>,
+    pub terminal: Option<TerminalConfig>,
     pub scale: Option<ScaleSetup>,
 }
-
-#[derive(Clone, Serialize, Deserialize)]
-pub struct StoredTerminal {
-    name: String,
-    address: String,
-    adyen: Option<AdyenConfig>,
-}
-
-type TerminalConnection = (TerminalAddress, Option<Arc<dyn TerminalTransport>>);
 
 impl StoredDevices {
     /// Reads the file. A corrupt file is quarantined, so that the lane starts and a manager can set the devices
@@ -60,13 +43,13 @@ impl StoredDevices {
         storage::write_checked(disk.as_ref(), FILE_NAME, &bytes)
     }
 
+    /// Checks the address of the printer or the scale. A terminal's provider checks its own.
     pub fn validate(&self, kind: DeviceKind) -> Result<(), Text> {
-        match (kind, &self.printer, &self.terminal, &self.scale) {
-            (DeviceKind::Printer, Some(printer), ..) if printer_address(printer).is_none() => {
+        match (kind, &self.printer, &self.scale) {
+            (DeviceKind::Printer, Some(printer), _) if printer_address(printer).is_none() => {
                 Err(device::INVALID_PRINTER)
             }
-            (DeviceKind::Terminal, _, Some(terminal), _) => terminal.connection().map(drop),
-            (DeviceKind::Scale, .., Some(scale)) if scale_address(scale).is_none() => {
+            (DeviceKind::Scale, _, Some(scale)) if scale_address(scale).is_none() => {
                 Err(device::INVALID_SCALE)
             }
             _ => Ok(()),
@@ -78,10 +61,7 @@ impl StoredDevices {
         match kind {
             DeviceKind::Printer => Some(printer_address(self.printer.as_ref()?)?.to_string()),
             DeviceKind::Scale => Some(scale_address(self.scale.as_ref()?)?.to_string()),
-            DeviceKind::Terminal => {
-                let terminal = self.terminal.as_ref()?;
-                Some(format!("{}@{}", terminal.name, terminal.address))
-            }
+            DeviceKind::Terminal => Some(self.terminal.as_ref()?.describe()),
             DeviceKind::Mail => None,
         }
     }
@@ -119,81 +99,6 @@ pub fn scale_address(setup: &ScaleSetup) -> Option<ScaleAddress> {
         devices::DevicePort::Serial { path, .. } if !is_serial_port(path) => None,
         _ => Some(address),
     }
-}
-
-impl StoredTerminal {
-    /// Returns the integrated terminal of a setup, if it has one. Omitted secrets are taken from `previous`.
-    pub fn from_setup(
-        setup: TerminalSetup,
-        previous: Option<StoredTerminal>,
-        dir: &Path,
-    ) -> Result<Option<StoredTerminal>, Text> {
-        let TerminalSetup::Integrated {
-            name,
-            address,
-            adyen,
-        } = setup
-        else {
-            return Ok(None);
-        };
-        let previous = previous.and_then(|terminal| terminal.adyen);
-        let adyen = adyen.map(|setup| adyen_config(setup, previous, dir));
-        Ok(Some(StoredTerminal {
-            name: name.trim().to_owned(),
-            address: address.trim().to_owned(),
-            adyen: adyen.transpose()?,
-        }))
-    }
-
-    pub fn to_setup(&self) -> TerminalSetup {
-        TerminalSetup::Integrated {
-            name: self.name.clone(),
-            address: self.address.clone(),
-            adyen: self.adyen.as_ref().map(|config| AdyenSetup {
-                key_identifier: config.key_identifier.clone(),
-                key_version: config.key_version,
-                ..AdyenSetup::default()
-            }),
-        }
-    }
-
-    pub fn connection(&self) -> Result<TerminalConnection, Text> {
-        let port = if self.adyen.is_some() {
-            ADYEN_PORT
-        } else {
-            NEXO_PORT
-        };
-        let address = match self.address.parse::<IpAddr>() {
-            Ok(ip) => SocketAddr::new(ip, port).to_string(),
-            Err(_) => self.address.clone(),
-        };
-        let address = format!("{}@{address}", self.name).parse();
-        let address = address.map_err(|_| device::INVALID_TERMINAL)?;
-        let transport = self.adyen.as_ref().map(AdyenTransport::new).transpose();
-        let transport = transport.map_err(|_| device::INVALID_CERTIFICATE)?;
-        Ok((address, transport.map(|it| Arc::new(it) as _)))
-    }
-}
-
-fn adyen_config(
-    setup: AdyenSetup,
-    previous: Option<AdyenConfig>,
-    dir: &Path,
-) -> Result<AdyenConfig, Text> {
-    let (passphrase, certificate) = previous
-        .map(|it| (it.passphrase, it.root_certificate))
-        .unzip();
-    let typed = Some(setup.passphrase.0).filter(|typed| !typed.is_empty());
-    let certificate = match setup.certificate_file.as_str() {
-        "" => certificate,
-        file => discover::read_certificate(dir, file),
-    };
-    Ok(AdyenConfig {
-        key_identifier: setup.key_identifier,
-        key_version: setup.key_version,
-        passphrase: typed.or(passphrase).ok_or(device::ENTER_PASSPHRASE)?,
-        root_certificate: certificate.ok_or(device::INVALID_CERTIFICATE)?,
-    })
 }
 
 #[cfg(test)]
