@@ -55,14 +55,20 @@ pub async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
         "the store bypassed the proxy"
     );
 
-    let mut measurements = vec![measure_sales(&store, &items, args.sales).await?];
+    let mut measurements = Vec::from(measure_sales(&store, &items, args.sales, &wan_bytes).await?);
     measurements.extend(measure_idle(&store.lanes, &wan_bytes, args.process.idle_time()).await);
     Ok(measurements)
 }
 
 /// Sells at each lane in turn. The writes that follow the last sale count too.
-async fn measure_sales(store: &Store, items: &[String], sales: u32) -> Result<Measurement> {
+async fn measure_sales(
+    store: &Store,
+    items: &[String],
+    sales: u32,
+    wan_bytes: &AtomicU64,
+) -> Result<[Measurement; 2]> {
     print_stage("disk writes per sale");
+    wan_bytes.store(0, Ordering::Relaxed);
     let growth = watch_counters(&store.lanes, written_bytes);
 
     for (sale, lane) in (0..sales).zip(store.lanes.iter().cycle()) {
@@ -83,7 +89,11 @@ async fn measure_sales(store: &Store, items: &[String], sales: u32) -> Result<Me
 
     let written = growth(1e-3 / f64::from(sales));
     let label = format!("written per {SALE_LINES}-line sale, per lane");
-    Ok(Measurement::from_samples(label, "kB", written))
+    let sent = wan_bytes.load(Ordering::Relaxed) as f64 / f64::from(sales);
+    Ok([
+        Measurement::from_samples(label, "kB", written),
+        Measurement::single("WAN traffic per sale", "bytes", sent),
+    ])
 }
 
 async fn measure_idle(

@@ -1,7 +1,9 @@
 //! `bench hq`: measures how fast head office takes in sales.
 //!
-//! The server and the stores run in this process, and share its cores. The stores send real 11-line sales in
-//! signed HTTP requests over loopback. Their batches are built before the clock starts.
+//! The stores send real 11-line sales in signed HTTP requests over loopback. Their batches are built before the clock
+//! starts. For a backlog, the server runs in this process. [Live stores](live) have real head office processes.
+
+mod live;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -25,7 +27,7 @@ use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile, PackedEntries};
 
 use super::promotions::store;
 use super::sale::{BenchRegister, InMemoryCatalog};
-use super::store::{print_stage, report_with};
+use super::store::{prepare_store, print_stage, report_with};
 
 pub const LANE: LaneId = LaneId([1; 16]);
 const SALE_LINES: usize = 11;
@@ -34,8 +36,6 @@ const BASKETS: usize = 1_000;
 const PROMOTIONS: usize = 100;
 /// The number of sales in one batch of a backlog.
 const BATCH_SALES: usize = 75;
-/// The most sales in one batch of a live store. Every batch that it might send is built in advance.
-const LIVE_BATCH_SALES_MAX: usize = 5;
 
 #[derive(Debug, Args)]
 pub struct BenchHqArgs {
@@ -65,12 +65,22 @@ pub struct BenchHqArgs {
     /// The number of sales per second in all live stores together.
     #[arg(long, default_value_t = 4_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: u32,
+    /// The number of head office processes for the live stores. More than one needs a database.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
+    pub processes: u8,
+    /// Kill one of those processes halfway through, and start it again.
+    #[arg(long)]
+    pub kill: bool,
+    /// The process id of a PostgreSQL server on this machine, whose CPU time then counts. Repeat it for each node.
+    #[arg(long)]
+    pub database_pid: Vec<u32>,
 }
 
 /// An enrolled store with one lane, and the sales that it has yet to send.
 struct SendingStore {
     id: StoreId,
     link: HttpHqLink,
+    secret: [u8; 32],
     key: Ed25519LaneKey,
     /// The journal entries of each sale.
     sales: Vec<Vec<Entry>>,
@@ -99,18 +109,6 @@ impl SendingStore {
         chunks
             .map(|sales| self.batch(sales, PackedEntries::pack))
             .collect()
-    }
-
-    /// Returns, for each sale, the batches that start with it, shortest first.
-    fn live_batches(&self) -> Result<Vec<Vec<HqBatch>>> {
-        let mut all = Vec::new();
-        for first in 0..self.sales.len() {
-            let lasts = (first..self.sales.len()).take(LIVE_BATCH_SALES_MAX);
-            let batches =
-                lasts.map(|last| self.batch(&self.sales[first..=last], PackedEntries::pack_fast));
-            all.push(batches.collect::<Result<_>>()?);
-        }
-        Ok(all)
     }
 }
 
@@ -151,10 +149,10 @@ struct BenchChain {
 
 pub async fn run(args: &BenchHqArgs) -> Result<Report> {
     let data = store(args.data.clone())?;
-    let dir = tempfile::tempdir()?;
-    let mut config = HqConfig::new(dir.path().to_owned(), ([127, 0, 0, 1], 0).into());
+    let site = prepare_store(None)?;
+    let mut config = HqConfig::new(site.hq_dir(), ([127, 0, 0, 1], 0).into());
     config.database.clone_from(&args.database);
-    let running = hq_http::serve(config).await?;
+    let running = hq_http::serve(config.clone()).await?;
     let chain = BenchChain {
         hq: running.hq().clone(),
         address: HqAddress::new(&format!("http://{}", running.local_addr()), None)?,
@@ -169,7 +167,10 @@ pub async fn run(args: &BenchHqArgs) -> Result<Report> {
     if args.rounds > 0 {
         measurements = chain.measure_backlog(args).await?;
     }
-    measurements.extend(chain.measure_live(args).await?);
+    print_stage(&format!("{} live stores", args.live_stores));
+    let stores = chain
+        .enroll_stores(args.live_stores, args.live_sales)
+        .await?;
     let engine = if chain.is_postgres {
         "PostgreSQL"
     } else {
@@ -177,6 +178,8 @@ pub async fn run(args: &BenchHqArgs) -> Result<Report> {
     };
     drop(chain);
     running.shutdown().await;
+    measurements.extend(live::measure(args, site, config, &stores).await?);
+
     let text = format!(
         "{engine}; products and baskets: {}\n\
          baseline: the same entries written as one row each, with no HTTP and no checks\n\n",
@@ -210,7 +213,7 @@ impl BenchChain {
             try_join_all(stores.iter().zip(batches).map(send)).await?;
             rates.push(entries / started.elapsed().as_secs_f64());
 
-            self.check_complete(&stores).await?;
+            check_complete(&self.hq, &stores).await?;
             let sales = (args.stores * args.sales) as f64;
             sent.push(bytes as f64 / sales);
             stored.push((self.database_bytes().await? - size_before) as f64 / sales);
@@ -222,63 +225,6 @@ impl BenchChain {
             bare,
             Measurement::from_samples("11-line sale in a batch", "bytes", sent),
             Measurement::from_samples("11-line sale at rest", "bytes", stored),
-        ])
-    }
-
-    /// Sells on a fixed schedule. Like a lane, a store has one batch in flight, pauses when asked, and then sends
-    /// all new sales. Latency is measured from each sale's scheduled time, so it includes every wait.
-    async fn measure_live(&self, args: &BenchHqArgs) -> Result<Vec<Measurement>> {
-        print_stage(&format!("{} live stores", args.live_stores));
-        let stores = self
-            .enroll_stores(args.live_stores, args.live_sales)
-            .await?;
-        let mut plans = Vec::new();
-        for store in &stores {
-            // A live store is already connected.
-            store.link.deliver(HqBatch::empty(store.id)).await?;
-            plans.push(store.live_batches()?);
-        }
-
-        print_stage("selling");
-        let interval = Duration::from_secs(1) / args.rate;
-        let count = stores.len();
-        let started = tokio::time::Instant::now();
-        let requests = std::cell::Cell::new(0.0_f64);
-        let sell =
-            async |(place, (store, batches)): (usize, (&SendingStore, &Vec<Vec<HqBatch>>))| {
-                let due = |sale: usize| started + interval * (sale * count + place) as u32;
-                let mut latencies = Vec::new();
-                let mut not_before = started;
-                while let Some(choices) = batches.get(latencies.len()) {
-                    let first = latencies.len();
-                    tokio::time::sleep_until(due(first).max(not_before)).await;
-
-                    let now = tokio::time::Instant::now();
-                    let more = (1..choices.len())
-                        .filter(|more| due(first + *more) <= now)
-                        .count();
-                    let ack = store.link.deliver(choices[more].clone()).await?;
-                    not_before = now + ack.pause();
-                    requests.set(requests.get() + 1.0);
-                    latencies.extend((first..=first + more).map(|sale| due(sale).elapsed()));
-                }
-                anyhow::Ok(latencies)
-            };
-        let latencies = try_join_all(stores.iter().zip(&plans).enumerate().map(sell)).await?;
-        let latencies = latencies.concat();
-        let seconds = started.elapsed().as_secs_f64();
-        self.check_complete(&stores).await?;
-
-        let uploaded = Instant::now();
-        self.hq.project_reports().await?;
-        let lag = uploaded.elapsed();
-
-        let rate = latencies.len() as f64 / seconds;
-        Ok(vec![
-            Measurement::from_durations("live sale → durable at head office", &latencies),
-            Measurement::from_durations("last live sale → in the reports", &[lag]),
-            Measurement::single("live sales", "1/s", rate).against(f64::from(args.rate)),
-            Measurement::single("live batches", "1/s", requests.get() / seconds),
         ])
     }
 
@@ -295,6 +241,7 @@ impl BenchChain {
             stores.push(SendingStore {
                 id,
                 link,
+                secret,
                 key,
                 sales,
             });
@@ -320,23 +267,6 @@ impl BenchChain {
                 .collect())
         };
         baskets.take(count).map(sell).collect()
-    }
-
-    /// Fails unless head office has stored every entry and quarantined none.
-    async fn check_complete(&self, stores: &[SendingStore]) -> Result<()> {
-        let summaries = self.hq.stores().await?;
-        for store in stores {
-            let summary = summaries.iter().find(|summary| summary.store == store.id);
-            let summary = summary.context("head office does not list a store")?;
-            let sent = store.entries().count() as u64;
-            ensure!(
-                (summary.entries, summary.quarantined) == (sent, 0),
-                "{sent} entries were sent, but {} were stored and {} quarantined",
-                summary.entries,
-                summary.quarantined
-            );
-        }
-        Ok(())
     }
 
     async fn database_bytes(&self) -> Result<i64> {
@@ -380,4 +310,29 @@ impl BenchChain {
         script("DROP TABLE bench_entry").await?;
         Ok(took)
     }
+}
+
+/// Fails unless head office has stored every entry, quarantined none, and counted each sale once.
+async fn check_complete(hq: &HeadOffice, stores: &[SendingStore]) -> Result<()> {
+    let summaries = hq.stores().await?;
+    for store in stores {
+        let summary = summaries.iter().find(|summary| summary.store == store.id);
+        let summary = summary.context("head office does not list a store")?;
+        let sent = store.entries().count() as u64;
+        ensure!(
+            (summary.entries, summary.quarantined) == (sent, 0),
+            "{sent} entries were sent, but {} were stored and {} quarantined",
+            summary.entries,
+            summary.quarantined
+        );
+
+        let totals = hq.totals(Some(store.id)).await?;
+        let counted: u64 = totals.iter().map(|row| row.total.sales.receipts).sum();
+        let sold = store.sales.len() as u64;
+        ensure!(
+            counted == sold,
+            "{sold} sales were sent, but {counted} are in the totals"
+        );
+    }
+    Ok(())
 }

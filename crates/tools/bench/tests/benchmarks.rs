@@ -91,7 +91,9 @@ fn every_benchmark_has_a_test() {
 #[ignore = "slow; run with --include-ignored"]
 fn hq() {
     check(
-        &mut bench("hq --stores 2 --sales 3 --rounds 1 --live-stores 3 --live-sales 2"),
+        &mut bench(
+            "hq --stores 2 --sales 3 --rounds 1 --live-stores 3 --live-sales 2 --rate 10 --kill",
+        ),
         &[
             "entries of a backlog",
             "11-line sale at rest",
