@@ -196,7 +196,7 @@ pub struct Fleet {
     pub hq_port: u16,
     pub wan: WanRelay,
     /// The key with which the simulated acquirer signs its webhooks to head office.
-    pub webhook_key: hq_http::WebhookKeys,
+    pub webhook_key: adyen::WebhookKeys,
     /// The lanes in order, starting with lane 1.
     pub lanes: Vec<FleetMember>,
     /// Recent events with their times in seconds since the demo started, newest last.
@@ -254,7 +254,7 @@ impl Fleet {
                 &dir,
                 &"--listen",
                 &format!("127.0.0.1:{hq_port}"),
-                &"--adyen-key",
+                &"--webhook-key",
                 &dir.with_file_name(WEBHOOK_KEY_FILE),
             ],
             demo_root.log_path("hq.log"),

@@ -82,7 +82,7 @@ impl HqClient {
         Ok(counted)
     }
 
-    async fn send_webhook(&self, webhook: &hq_http::AdyenWebhook) -> Result<()> {
+    async fn send_webhook(&self, webhook: &adyen::AdyenWebhook) -> Result<()> {
         let request = self.0.request("POST".parse()?, "/v1/webhooks/adyen");
         self.0.send(request.json(webhook)).await?;
         Ok(())
@@ -108,7 +108,7 @@ pub struct FleetMonitor {
     totals: DemoTotals,
     hq_is_responding: bool,
     /// The simulated acquirer's webhooks that head office has not accepted yet.
-    webhooks: VecDeque<hq_http::AdyenWebhook>,
+    webhooks: VecDeque<adyen::AdyenWebhook>,
 }
 
 impl FleetMonitor {

@@ -560,6 +560,7 @@ pub fn card_request(number: u64, operation: CardOperation) -> CardRequest {
         terminal: "POI-1".to_owned(),
         route: None,
         inherited: None,
+        intent: None,
         operation,
         by: "101".into(),
         at: fixed_time(),

@@ -233,6 +233,7 @@ impl Reference for TestCatalog {
 #[derive(Default)]
 pub struct FakeStoreState {
     pub is_date_uncertain: bool,
+    pub is_terminal_down: bool,
     /// The sale that is open at another lane.
     pub open_sale: Option<OpenSale>,
     pub suspended: BTreeMap<String, Cart>,
@@ -263,6 +264,8 @@ pub struct FakeStoreState {
     pub elsewhere: BTreeSet<String>,
     /// Serial numbers that were returned at another lane.
     pub returned_serials: BTreeSet<String>,
+    /// The receipts whose card payments were declined later.
+    pub declined: BTreeSet<String>,
 }
 
 impl FakeStoreState {
@@ -416,6 +419,10 @@ impl sale::LiveQueries for FakeStoreState {
         vec![2]
     }
 
+    fn is_terminal_down(&self) -> bool {
+        self.is_terminal_down
+    }
+
     fn is_date_uncertain(&self) -> bool {
         self.is_date_uncertain
     }
@@ -448,6 +455,10 @@ impl sale::LiveQueries for FakeStoreState {
 }
 
 impl StoreQueries for FakeStoreState {
+    fn is_charge_declined(&self, charge: &model::CardTenderRef) -> bool {
+        self.declined.contains(charge.receipt.as_str())
+    }
+
     fn offline_exposure(&self) -> model::OfflineExposure {
         let receipts = self.receipts.values();
         let waiting = Vec::from_iter(receipts.flat_map(|it| it.receipt.offline_card_payments()));

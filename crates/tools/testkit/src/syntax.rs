@@ -28,7 +28,8 @@
 //! - Training mode: `train`, `train off`.
 //!
 //! The card terminal's responses are `terminal approves`, `terminal approves 3` (3.00 in total), `terminal
-//! tips 1`, `terminal declines`, `terminal doubts` (unknown outcome) and `terminal stores` (an offline
+//! tips 1`, `terminal declines`, `terminal fails` (unreachable),
+//! `terminal doubts` (unknown outcome) and `terminal stores` (an offline
 //! approval). Append `#2` to respond to request 2 instead of the latest one.
 //!
 //! For an in-memory lane, `cut off` disconnects it from the store and `together` reconnects it.
@@ -40,9 +41,9 @@ use itertools::Itertools;
 use model::commands::{approved, at_risk, tender, void_cart};
 use model::{
     CardApproval, CardEvent, CardOperation, CardResponse, CartEvent, Command, CountedCash,
-    CustomerEvent, DiscountValue, DrawerCommand, DrawerEvent, EnteredStockLine, Event,
-    PaymentMethod, Register, SaleEvent, SessionEvent, StockCommand, StockEvent, StockOperation,
-    StockTransferAction, TrainingEvent,
+    CustomerEvent, DeclineCause, DiscountValue, DrawerCommand, DrawerEvent, EnteredStockLine,
+    Event, PaymentMethod, Register, SaleEvent, SessionEvent, StockCommand, StockEvent,
+    StockOperation, StockTransferAction, TrainingEvent,
 };
 use money::{Currency, Money};
 use serde_json::{Value, json};
@@ -66,7 +67,16 @@ pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardRes
                 number,
                 CardResponse::Declined {
                     reason,
-                    by_issuer: true,
+                    cause: DeclineCause::Issuer,
+                },
+            );
+        }
+        "fails" => {
+            return (
+                number,
+                CardResponse::Declined {
+                    reason,
+                    cause: model::DeclineCause::Unreachable,
                 },
             );
         }
@@ -699,6 +709,7 @@ fn format_drawer_event(event: &DrawerEvent) -> String {
             counted, expected, ..
         } => format!("safe counted {counted}{}", labeled("of", expected)),
         DrawerEvent::SafeAdjusted { adjustment, .. } => format!("{adjustment:?}"),
+        DrawerEvent::BalancesWrittenOff { balances, .. } => format!("{balances:?}"),
         DrawerEvent::PrepaymentRefunded { tenders, by, .. } => {
             let tenders = tenders.iter().map(|(kind, sum)| format!("{kind} {sum}"));
             format!("refunded {} by {by}", tenders.format(", "))
@@ -767,6 +778,7 @@ fn format_card_event(event: &CardEvent) -> String {
                 }
             }
         }
+        CardEvent::CardIntentCreated { number, intent, .. } => format!("card {number} is {intent}"),
         CardEvent::CardCanceled { number, .. } => format!("card {number} cancelled"),
         CardEvent::CardResponded {
             request,

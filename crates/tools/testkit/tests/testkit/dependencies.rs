@@ -63,6 +63,9 @@ const RESTRICTED: &[(&str, &[&str])] = &[
     ("demo", &["node", "bench"]),
     ("audit", &["node", "bench"]),
     ("harness", &["demo", "bench"]),
+    // The rest of the product reaches a provider through `cards`. The others here run its simulator.
+    ("adyen", &["card-providers", "node", "demo"]),
+    ("stripe", &["card-providers", "node"]),
     // These call the operating system.
     ("rustix", &["platform", "workspace-hack"]),
     ("windows-sys", &["platform"]),
@@ -100,6 +103,7 @@ const RESTRICTED: &[(&str, &[&str])] = &[
             "demo",
             "harness",
             "adyen",
+            "stripe",
             "bench",
         ],
     ),
@@ -122,6 +126,7 @@ const NOT_SIMULATED: [&str; 5] = ["axum", "libp2p", "mdns-sd", "egui", "reqwest"
 /// Limits that are stricter than the order of the groups: the only workspace crates that each may depend on.
 const MAY_USE: &[(&str, &[&str])] = &[
     ("platform", &[]),
+    ("acceptor", &[]),
     ("oracle", &[]),
     ("recording", &["catalog", "model"]),
     ("backup", &["platform", "model", "ledger", "providers"]),
@@ -150,10 +155,11 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "reports",
         ],
     ),
-    ("api", &["admin", "money", "catalog", "model"]),
+    ("cards", &["i18n", "model"]),
+    ("api", &["admin", "cards", "money", "catalog", "model"]),
     (
         "devices",
-        &["platform", "money", "i18n", "catalog", "model"],
+        &["cards", "platform", "money", "i18n", "catalog", "model"],
     ),
     (
         "storage",
@@ -206,6 +212,8 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "openapi",
             "smtp",
             "certificates",
+            "cards",
+            "card-providers",
             "hq-postgres",
         ],
     ),
