@@ -10,7 +10,9 @@ use std::sync::{Arc, Weak};
 use devices::nexo::{AcquirerResult, TerminalPreferences, payment_id};
 use futures::future::{BoxFuture, ready};
 use lane::{CardTerminal, DeliveryState};
-use model::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
+use model::{
+    CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction, DeclineCause,
+};
 use parking_lot::Mutex;
 use providers::PeerId;
 use tokio::time::sleep;
@@ -85,10 +87,15 @@ impl SimTerminal {
         }
         let mut rng = self.rng.fork(&request.number.to_string());
         let response = match delivery {
+            DeliveryState::OnHold => {
+                return Box::pin(ready(decline("the terminal never received the request")));
+            }
             DeliveryState::MaybeSent if request.operation.reversed().is_none() => {
                 decline("the terminal never received the request")
             }
-            DeliveryState::MaybeSent | DeliveryState::NotSent => self.execute(request, &mut rng),
+            DeliveryState::MaybeSent | DeliveryState::NotSent | DeliveryState::Owed => {
+                self.execute(request, &mut rng)
+            }
         };
         responses.insert(id, response.clone());
 
@@ -223,7 +230,7 @@ pub fn transaction_id(terminal: &str, request: &CardRequest) -> String {
 fn decline(reason: &str) -> CardResponse {
     CardResponse::Declined {
         reason: reason.to_owned(),
-        by_issuer: true,
+        cause: DeclineCause::Issuer,
     }
 }
 

@@ -24,6 +24,8 @@ struct Charge {
     is_reported: bool,
     /// The receipts that record this charge or refund, with their amounts.
     receipts: Vec<(String, i64)>,
+    /// Those of them that were voided as duplicates. Such a void moves no money by itself.
+    duplicates: BTreeSet<String>,
 }
 
 /// Card charges, keyed by the terminal's transaction id.
@@ -76,14 +78,23 @@ impl Charges {
             self.waiting.insert(id.clone(), minor);
         }
 
-        let limited = self
-            .waiting
+        self.peak_limited_minor = self.peak_limited_minor.max(self.limited_minor());
+        self.offline.peak_minor = self.offline.peak_minor.max(self.waiting.values().sum());
+    }
+
+    /// Returns the total of `waiting`, without the approvals in `standing`.
+    pub fn limited_minor(&self) -> i64 {
+        self.waiting
             .iter()
             .filter(|(id, _)| !self.standing.contains_key(*id))
             .map(|(_, minor)| minor)
-            .sum();
-        self.peak_limited_minor = self.peak_limited_minor.max(limited);
-        self.offline.peak_minor = self.offline.peak_minor.max(self.waiting.values().sum());
+            .sum()
+    }
+
+    /// Returns the total of the offline payments that no reservation covered, in cents.
+    pub fn unreserved_minor(&self) -> i64 {
+        let standing = self.standing.keys().filter_map(|id| self.by_id.get(id));
+        self.risked_minor + standing.map(|charge| charge.minor).sum::<i64>()
     }
 
     /// Records the acquirer's decision on a stored approval.
@@ -158,9 +169,19 @@ impl Charges {
     }
 
     pub fn record_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
+        let charge = self.charge(transaction);
+        if minor < 0 && charge.is_declined {
+            // Goods came back that the acquirer never paid for, so no terminal has refunded them.
+            charge.refunded_minor -= minor;
+        } else {
+            charge.receipts.push((receipt.to_owned(), minor.abs()));
+        }
+    }
+
+    pub fn record_duplicate_void(&mut self, transaction: &str, voided: &str) {
         self.charge(transaction)
-            .receipts
-            .push((receipt.to_owned(), minor.abs()));
+            .duplicates
+            .insert(voided.to_owned());
     }
 
     /// Like [`Charges::record_receipt`], for a receipt from a journal that has forked. It may never have reached a
@@ -196,6 +217,9 @@ impl Charges {
             // A cashier deferred the request.
             charge.is_reported |= message.contains(&format!("Look up request {request} from"))
                 && message.contains(&format!("on the card terminal {terminal}."));
+            // Its outcome has replaced that report, and the lane has yet to reverse it.
+            charge.is_reported |= message.contains(&format!("Request {request} from"))
+                && message.contains(&format!("from the card terminal {terminal}."));
         }
     }
 
@@ -210,7 +234,11 @@ impl Charges {
     /// receipt with the right amount.
     pub fn mismatches(&self) -> Vec<String> {
         let wrong = self.by_id.iter().filter_map(|(transaction, charge)| {
-            let is_right = match &charge.receipts[..] {
+            let valid = charge
+                .receipts
+                .iter()
+                .filter(|(receipt, _)| !charge.duplicates.contains(receipt));
+            let is_right = match Vec::from_iter(valid)[..] {
                 [] => charge.is_reversed || charge.is_reported,
                 [(_, minor)] => !charge.is_reversed && *minor == charge.minor,
                 _ => false,

@@ -129,7 +129,17 @@ impl Inner {
             }
         }
         for tender in &receipt.tenders {
-            if let Tender::Card { amount, card } = tender {
+            if let (Some(card), Some(void)) = (
+                tender.card(),
+                receipt
+                    .detail
+                    .voids
+                    .as_ref()
+                    .filter(|_| receipt.voids_duplicate()),
+            ) {
+                self.charges
+                    .record_duplicate_void(&card.approval.transaction.id, &void.receipt);
+            } else if let Tender::Card { amount, card } = tender {
                 let transaction = &card.approval.transaction.id;
                 self.charges
                     .record_receipt(transaction, amount.minor(), &receipt.id);

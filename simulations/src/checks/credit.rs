@@ -3,7 +3,7 @@
 //!
 //! The balances are derived from the receipts, taken in the order the store applied them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::CustomerId;
 use model::{BearerCode, Line, Receipt, Tender, account_balance_key, gift_card_key, points_key};
@@ -33,6 +33,13 @@ impl EarnedPoints {
     }
 }
 
+/// An amount that was loaded onto a gift card, and the offline card transactions on its receipt.
+#[derive(Debug)]
+struct OfflineLoad {
+    minor: i64,
+    transactions: BTreeSet<String>,
+}
+
 /// The expected customer balances.
 #[derive(Debug, Default)]
 pub struct ExpectedBalances {
@@ -41,8 +48,10 @@ pub struct ExpectedBalances {
     earned: BTreeMap<String, EarnedPoints>,
     /// The customers whose points and debts are written off.
     erased: Vec<CustomerId>,
-    /// The most that declined payments can justify taking from each gift card, less what was taken, by ledger key.
-    reclaimable: BTreeMap<String, i64>,
+    /// The gift card loads on receipts with offline payments, by ledger key.
+    offline_loads: BTreeMap<String, Vec<OfflineLoad>>,
+    /// The amount that the store has taken from each gift card and not given back, by ledger key.
+    reclaimed: BTreeMap<String, i64>,
     /// The first return that took back an impossible number of points.
     wrong_points: Option<String>,
 }
@@ -58,12 +67,17 @@ impl ExpectedBalances {
     pub fn apply_receipt(&mut self, receipt: &Receipt) {
         self.check_points_lost(receipt);
 
-        if receipt.tenders.iter().any(Tender::is_approved_offline) {
-            for line in &receipt.lines {
-                if let Some(number) = &line.detail.gift_card {
-                    *self.reclaimable.entry(gift_card_key(number)).or_default() +=
-                        line.unit_price.minor();
-                }
+        let offline = receipt.offline_card_payments();
+        let transactions = BTreeSet::from_iter(offline.map(|it| it.card.approval.transaction.id));
+        for line in &receipt.lines {
+            if let Some(number) = &line.detail.gift_card
+                && !transactions.is_empty()
+            {
+                let loads = self.offline_loads.entry(gift_card_key(number)).or_default();
+                loads.push(OfflineLoad {
+                    minor: line.unit_price.minor(),
+                    transactions: transactions.clone(),
+                });
             }
         }
 
@@ -107,9 +121,21 @@ impl ExpectedBalances {
     }
 
     pub fn reclaim(&mut self, number: &BearerCode, minor: i64) {
-        for sums in [&mut self.balances, &mut self.reclaimable] {
-            *sums.entry(gift_card_key(number)).or_default() -= minor;
-        }
+        *self.balances.entry(gift_card_key(number)).or_default() -= minor;
+        *self.reclaimed.entry(gift_card_key(number)).or_default() += minor;
+    }
+
+    /// Describes a reclaim that the acquirer's declines do not justify. Without any decline, even one that was given
+    /// back is wrong.
+    fn find_false_reclaim(&self, declined: &BTreeSet<String>) -> Option<String> {
+        self.reclaimed.iter().find_map(|(key, taken)| {
+            let loads = self.offline_loads.get(key).into_iter().flatten();
+            let unpaid = loads.filter(|load| !load.transactions.is_disjoint(declined));
+            let most: i64 = unpaid.map(|load| load.minor).sum();
+            (most == 0 || *taken > most).then(|| {
+                format!("{taken} was reclaimed from {key}, but declined payments had loaded {most}")
+            })
+        })
     }
 
     pub fn erase(&mut self, customer: &CustomerId) {
@@ -156,8 +182,13 @@ impl ExpectedBalances {
         }
     }
 
-    /// Compares the ledger's balances with the expected ones and describes any mismatch.
-    pub fn find_mismatch(&self, actual: &BTreeMap<String, i64>) -> Option<String> {
+    /// Compares the ledger's balances with the expected ones and describes any mismatch. `declined` has the
+    /// transactions that the acquirer declined.
+    pub fn find_mismatch(
+        &self,
+        actual: &BTreeMap<String, i64>,
+        declined: &BTreeSet<String>,
+    ) -> Option<String> {
         let some = |(_, held): &(&String, &i64)| **held != 0;
         let same = actual
             .iter()
@@ -167,9 +198,7 @@ impl ExpectedBalances {
             let held = &self.balances;
             format!("its customer balances are {actual:?}, but the receipts add up to {held:?}")
         });
-        let excess = self.reclaimable.iter().find(|(_, left)| **left < 0);
-        let excess = excess
-            .map(|(key, _)| format!("more was taken from {key} than offline payments had loaded"));
+        let excess = self.find_false_reclaim(declined);
         self.wrong_points.clone().or(mismatch).or(excess)
     }
 }
@@ -183,7 +212,28 @@ mod tests {
         let mut credits = ExpectedBalances::default();
         credits.balances.insert("G-1".to_owned(), -50);
         let actual = |held| BTreeMap::from([("G-1".to_owned(), held), ("G-2".to_owned(), 0)]);
-        assert_eq!(credits.find_mismatch(&actual(-50)), None);
-        assert!(credits.find_mismatch(&actual(0)).is_some());
+        let declined = BTreeSet::new();
+        assert_eq!(credits.find_mismatch(&actual(-50), &declined), None);
+        assert!(credits.find_mismatch(&actual(0), &declined).is_some());
+    }
+
+    #[test]
+    fn a_reclaim_needs_a_decline_of_the_payment_that_loaded_the_card() {
+        let is_accepted = |declined: &str, taken| {
+            let load = OfflineLoad {
+                minor: 500,
+                transactions: BTreeSet::from(["t/1".to_owned()]),
+            };
+            let mut credits = ExpectedBalances::default();
+            credits.offline_loads.insert("G-1".to_owned(), vec![load]);
+            credits.reclaimed.insert("G-1".to_owned(), taken);
+
+            let declined = BTreeSet::from([declined.to_owned()]);
+            credits.find_false_reclaim(&declined).is_none()
+        };
+        assert!(is_accepted("t/1", 500));
+        assert!(!is_accepted("t/1", 501));
+        assert!(!is_accepted("t/2", 500));
+        assert!(!is_accepted("t/2", 0));
     }
 }

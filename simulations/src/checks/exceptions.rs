@@ -136,7 +136,11 @@ fn record_card_reports(store: &Store, exceptions: &[ExceptionRecord]) {
             store.accounts.with_charges(|it| it.excuse_lost(&id));
         }
     }
-    let kinds = [ExceptionKind::SaleStranded, ExceptionKind::CardInDoubt];
+    let kinds = [
+        ExceptionKind::SaleStranded,
+        ExceptionKind::CardInDoubt,
+        ExceptionKind::CardResolved,
+    ];
     for exception in exceptions {
         if exception.settled.is_none() && kinds.contains(&exception.kind) {
             let message = exception.message.to_string();
@@ -178,6 +182,7 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         }
         ExceptionKind::CardUnpaid => offline_cards::is_unpaid(store, exception),
         ExceptionKind::CardOverLimit => offline_cards::is_over_limit(store, exception),
+        ExceptionKind::OfflineLimitExceeded => offline_cards::is_limit_exceeded(store, exception),
         ExceptionKind::ClockWrong => {
             let clocks = &store.scenario.clocks;
             let drift_ms = store.timeline.elapsed_ms() * clocks.drift_ppm_max / 1_000_000;

@@ -696,7 +696,15 @@ impl FinalChecker<'_> {
                 snapshot.exceptions
             )
         });
-        let wrong = snapshot.applied.credits.find_mismatch(&snapshot.credits);
+
+        let declined = self
+            .store
+            .accounts
+            .with_charges(|it| BTreeSet::from_iter(it.declined().cloned()));
+        let wrong = snapshot
+            .applied
+            .credits
+            .find_mismatch(&snapshot.credits, &declined);
         self.timeline.judge(Name::Credit, who, wrong);
     }
 

@@ -513,7 +513,8 @@ fn pending_work_at(
             it.exposure()?.payments,
             it.due_write_offs()?.len()
                 + it.due_reclaims()?.len()
-                + it.due_safe_adjustments()?.len(),
+                + it.due_safe_adjustments()?.len()
+                + usize::from(it.due_adjustments()?.erased != model::ErasedBalances::default()),
         ))
     });
     if let Ok((waiting, unposted)) = cards

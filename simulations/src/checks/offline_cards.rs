@@ -6,7 +6,7 @@
 
 use ledger::{ExceptionKind, ExceptionRecord};
 
-use super::Check;
+use super::{Check, Excuse};
 use crate::scenario::Cents;
 use crate::store::Store;
 
@@ -53,7 +53,42 @@ pub fn is_over_limit(store: &Store, exception: &ExceptionRecord) -> bool {
         .with_charges(|it| it.standing.values().any(is_named))
 }
 
+/// Returns whether an exception states a total that exceeds the limit, by no more than the payments that lanes accepted
+/// without a reservation. The terminals' peak is no bound, because the store hears of a result some time later.
+pub fn is_limit_exceeded(store: &Store, exception: &ExceptionRecord) -> bool {
+    let stated = exception.message.argument("amount").unwrap_or_default();
+    let digits = String::from_iter(stated.chars().filter(char::is_ascii_digit));
+
+    let limit = store.scenario.offline_cards_limit_minor();
+    let unreserved = store.accounts.with_charges(|it| it.unreserved_minor());
+    digits
+        .parse::<i64>()
+        .is_ok_and(|pending| pending > limit && pending - limit <= unreserved)
+}
+
+/// Requires an open exception if the terminals still hold more than the limit, now that the store has every receipt.
+fn check_excess_is_reported(store: &Store, exceptions: &[ExceptionRecord]) {
+    let pending = store.accounts.with_charges(|it| it.limited_minor());
+    if pending <= store.scenario.offline_cards_limit_minor() {
+        return;
+    }
+
+    let is_reported = exceptions
+        .iter()
+        .any(|it| it.kind == ExceptionKind::OfflineLimitExceeded && it.settled.is_none());
+    let is_lost = !is_reported && store.has_lost_entries();
+    store.timeline.excuse_if(Excuse::LostDisk, is_lost);
+    store.require(Check::Reported, is_reported || is_lost, || {
+        format!(
+            "no exception reports that cards for {} are pending",
+            Cents(pending)
+        )
+    });
+}
+
 pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
+    check_excess_is_reported(store, exceptions);
+
     for receipt in store.accounts.with_charges(|it| it.unpaid_receipts()) {
         let count = exceptions
             .iter()

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use futures::FutureExt as _;
 use ledger::StoreView;
 use model::{
-    CardOperation, CardRequest, CardResponse, CardTransaction, Command, Event, Refusal, Tender,
-    account_balance_key, gift_card_key, points_key,
+    CardOperation, CardRequest, CardResponse, CardTransaction, Command, DeclineCause, Event,
+    Refusal, Tender, account_balance_key, gift_card_key, points_key,
 };
 use parking_lot::Mutex;
 use sale::{DecideError, Lookups, Need, decide, handle_card_response};
@@ -228,7 +228,7 @@ impl PureCheckout {
             let reason = "declined".to_owned();
             return CardResponse::Declined {
                 reason,
-                by_issuer: false,
+                cause: DeclineCause::Other,
             };
         }
         let transaction = CardTransaction {

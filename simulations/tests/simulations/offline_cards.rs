@@ -51,6 +51,7 @@ fn partitioned_lanes_exceed_the_offline_limit_only_within_its_bound() {
     assert!(report.ok, "{:#?}", report.violations);
     let cards = report.cost.offline_cards;
     assert!(cards.peak_minor > 4_000, "{cards:?}");
+    assert_eq!(report.cost.exceptions["offline-limit-exceeded"], 1);
 }
 
 #[test]
