@@ -4,7 +4,10 @@ mod access;
 mod attention;
 mod chain;
 mod fixture;
+#[cfg(target_os = "linux")]
+mod floods;
 mod front_ends;
+mod invoices;
 mod items;
 mod labels;
 #[cfg(target_os = "linux")]

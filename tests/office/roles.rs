@@ -63,6 +63,9 @@ const GRANTS: [Grant; 4] = [
             W purchases {"customer":"x"}
             W receipts {"search":{"text":"x"}}
             WA email {"receipt":"x","to":""}
+            WB invoices {"receipt":"x"}
+            WB issue-invoice {"receipt":"x","buyer":{}}
+            WB send-invoice {"receipt":"x","number":"x"}
             WA back-office {"request":{"type":"status"}}
             WB photo {"digest":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0]}
             B stock {"task":{"Post":{"sheet":"x","zeroes_uncounted":false}}}
@@ -82,6 +85,8 @@ const GRANTS: [Grant; 4] = [
             W store-sales {}
             WA print-report {"report":"x"}
             WB copy-receipt {"receipt":"x"}
+            WB cancel-invoice {"receipt":"x","number":"x"}
+            B invoice-file {"receipt":"x","number":"x","format":"pdf"}
             WA admin {"request":{"command":{"save-item":{"fields":{}}}}}
             B submit-change {"request":{"command":{"save-item":{"fields":{}}}}}
             B view-customers {"customers":[]}
@@ -89,7 +94,7 @@ const GRANTS: [Grant; 4] = [
             B merge-customers {"from":"x","into":"y"}"#,
         paths: "/attention /lanes /lanes/view /lanes/timeline /promotions /reports /stock/movements /items/new
             /customers /customers/view /customers/statement /customers/gift-card /customers/merge
-            /receipts /receipts/view /v1/reports/x /v1/reports/day /v1/stock-days/{day}
+            /receipts /receipts/view /receipts/invoices /receipts/invoice /receipts/invoice/file /v1/reports/x /v1/reports/day /v1/stock-days/{day}
             /v1/totals /v1/exceptions",
     },
     Grant {

@@ -124,7 +124,7 @@ async fn a_card_is_charged_once_despite_failures() {
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
-async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() {
+async fn offline_approvals_share_the_store_limit_and_are_voided_at_any_lane() {
     let terminals = [approving_terminal(), approving_terminal()];
     let mut store = start_store(2, false).await;
     // A lane whose reservation arrives late must not accept the card at the store's risk.
@@ -171,8 +171,7 @@ async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() 
     // The payment over the limit is reported.
     second.wait_for_exceptions(1).await;
 
-    terminals[1].set_reversals(ReversalBehavior::Accept);
-    terminals[1].set_unreachable(false);
+    // The internet is still down, so only the first terminal can undo its payment.
     second.wait_caught_up_with(first).await;
     second
         .run_commands(&format!("void receipt {} mistake", paid.id))
@@ -180,12 +179,9 @@ async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() 
     receipt(second, 2).await;
 
     let charges = terminals.each_ref().map(Simulator::charges);
-    assert_eq!(
-        charges[1][2].refund_of.as_ref(),
-        Some(&charges[0][0].transaction)
-    );
+    assert!(charges[0][0].reversed);
     let references = BTreeSet::from_iter(charges.iter().flatten().map(|it| &it.reference));
-    assert_eq!(references.len(), 4);
+    assert_eq!(references.len(), 3);
     assert!(references.iter().all(|reference| reference.len() <= 80));
 }
 
@@ -252,6 +248,48 @@ async fn a_report_settles_an_offline_card_payment_once_even_if_its_lane_is_dead(
         assert_eq!(printed["imported"], imported);
     }
     wait_for_write_off(None).await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_gift_card_whose_payment_is_declined_is_recalled_from_another_store() {
+    let terminal = approving_terminal();
+    terminal.set_unreachable(true);
+    let mut store = start_store(1, true).await;
+    let other = store.start_branch().await;
+    start_with_terminal(&mut store.lanes[0], terminal.address()).await;
+
+    let (home, branch) = (&store.lanes[0], &other.lanes[0]);
+    let settings = "[offline_cards]\nsum_max_minor = 10000\n";
+    home.import("settings", settings).await;
+    let items = "item_id,description,department,price,tax\nkettle,Kettle,Household,10.00,none\n";
+    branch.import("items", items).await;
+    for lane in [home, branch] {
+        lane.sign_in().await;
+    }
+
+    // The card is sold for 25.00. The other store takes 10.00, and keeps the rest of the balance.
+    home.run_commands("sell 20160 no GC-1 / with card").await;
+    let total = receipt(home, 1).await.totals.total;
+    home.wait_uploaded().await;
+    branch.run_commands("scan kettle").await;
+    super::other_stores::execute_with_retry(branch, "with gift-card GC-1").await;
+    branch.wait_uploaded().await;
+
+    terminal.set_unreachable(false);
+    let reference = terminal.take_results().remove(0).reference;
+    let header = "Psp Reference,Merchant Reference,Record Type,Payment Currency,Authorised (PC)";
+    let report = format!("{header}\nP1,{reference},Refused,USD,{total}\n");
+    home.import("card-results", &report).await;
+
+    // A lookup moves nothing, so only the recall can empty the card.
+    let empty = serde_json::json!(money::Money::from_minor(0, total.currency()));
+    for lane in [home, branch] {
+        lane.wait_for_json("/v1/gift-cards/GC-1", |card| card["balance"] == empty)
+            .await;
+    }
+    let refusal = branch.refusal("scan kettle / with gift-card GC-1").await;
+    assert_matches!(refusal, model::Refusal::InsufficientGiftCardBalance { .. });
 }
 
 #[tokio::test]

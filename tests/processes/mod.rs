@@ -4,6 +4,7 @@ mod approvals;
 mod backup;
 mod bad_entries;
 mod bad_input;
+mod card_providers;
 mod cards;
 mod closing_time;
 mod crash;

@@ -153,3 +153,27 @@ async fn refuses_every_request_from_a_non_member() {
     assert_eq!(lane.status().await.lanes.len(), 1);
     store.assert_verified();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow; run with --include-ignored"]
+async fn replayed_requests_from_a_non_member_are_paced() {
+    let store = start_store(1, false).await;
+    let lane = &store.lanes[0];
+    let addresses = lane.invite().await.addresses;
+    let (stranger, peer) = start_peer(LaneKey::generate(&FixedRandom(0x5a)), &addresses).await;
+    let mut stream = open_stream(&stranger, &peer, StreamClass::Join).await;
+
+    let replay = async {
+        let started = std::time::Instant::now();
+        for id in 0..=10 {
+            let request = LaneRequest::Introduce {
+                certificate: None,
+                addresses: Vec::new(),
+            };
+            send_request(&mut stream, id, request).await;
+        }
+        started.elapsed()
+    };
+    let (elapsed, ()) = tokio::join!(replay, sign_in_and_sell(lane));
+    assert!(elapsed >= Duration::from_secs(1), "{elapsed:?}");
+}

@@ -129,7 +129,7 @@ async fn concurrent_returns_in_two_stores_are_refunded_only_once() {
 }
 
 /// Repeats commands until the balance has arrived from the other store.
-async fn execute_with_retry(lane: &Lane, commands: &str) {
+pub(super) async fn execute_with_retry(lane: &Lane, commands: &str) {
     let attempt = async || lane.try_commands(commands).await;
     let done = poll(TIMEOUT, Duration::from_secs(1), attempt, Result::is_ok).await;
     assert!(done.is_ok(), "{commands}: {done:?}");

@@ -138,7 +138,7 @@ fn receipts_are_exported_as_a_table_and_as_a_poslog() {
     let (table, stderr) = run(&["--format", "csv"]);
     assert_eq!(
         stderr,
-        format!("{sold} receipts, unpaid sales and drawer counts exported.\n")
+        format!("{sold} receipts and other records exported.\n")
     );
     assert!(table.starts_with("\u{feff}receipt,lane,business_day,time,"));
     // Filter by business day and by lane.
