@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use devices::nexo::{PaymentBehavior, ReversalBehavior, Simulator};
@@ -366,4 +368,78 @@ fn the_simulated_terminal_follows_its_commands() {
     let report: Value = serde_json::from_reader(printed).expect("it is JSON");
     assert_eq!(report["ok"], true);
     assert_eq!(report["charges"], 1);
+}
+
+/// A register defers a partial refund, is switched off, and returns while its store is away. Returns the number of
+/// refunds that it has made once the store is back. The terminal cannot know of a refund that was made by hand.
+async fn refunds_after_returning_cut_off(is_refunded_by_hand: bool) -> usize {
+    let terminal = approving_terminal();
+    let refunds = || {
+        let charges = terminal.charges();
+        charges.iter().filter(|it| it.refund_of.is_some()).count()
+    };
+    let mut store = open_store(3, terminal.address()).await;
+    store.wait_connected().await;
+
+    let lane = &store.lanes[2];
+    start_card_sale(lane).await;
+    let sold = receipt(lane, 1).await;
+
+    // The line drops as the refund is sent.
+    let has_dropped = Arc::new(AtomicBool::new(false));
+    let dropping = has_dropped.clone();
+    terminal.set_reversals(ReversalBehavior::Disconnect);
+    terminal.set_response_loss(Box::new(move || has_dropped.load(Ordering::SeqCst)));
+    terminal.set_observer(Box::new(move |message| {
+        let is_refund = message["SaleToPOIRequest"]["ReversalRequest"].is_object();
+        dropping.fetch_or(is_refund, Ordering::SeqCst);
+    }));
+
+    lane.run_commands(&format!("return {} 1 x 1 / with card", sold.id))
+        .await;
+    lane.wait_for_view("an unknown outcome", |view| {
+        let open = view.register.cards.in_flight.as_ref();
+        open.is_some_and(|open| open.unknown_reason.is_some())
+    })
+    .await;
+    lane.run_commands("leave card queue").await;
+    receipt(lane, 2).await;
+
+    store.lanes[0].wait_for_exceptions(1).await;
+    store.lanes[2].kill();
+    terminal.set_reversals(ReversalBehavior::Accept);
+    terminal.set_response_loss(Box::new(|| false));
+
+    if is_refunded_by_hand {
+        let other = &store.lanes[0];
+        store.wait_for_leader_among(&[0, 1]).await;
+        let number = &other.get_json("/v1/exceptions").await[0]["number"];
+        let path = format!("/v1/exceptions/{number}/settle");
+        let decision = json!({ "manager": "101", "pin": "4071", "decision": "refunded by hand" });
+        other.call(other.client.post(&path, &decision)).await;
+        store.lanes[1].wait_for_exceptions(0).await;
+    }
+    store.lanes[0].kill();
+    store.lanes[1].kill();
+
+    start_with_terminal(&mut store.lanes[2], terminal.address()).await;
+    tokio::time::sleep(Duration::from_secs(8)).await;
+    assert_eq!(refunds(), 0, "the register cannot know what is still owed");
+
+    store.lanes[0].restart().await;
+    store.lanes[1].restart().await;
+    store.lanes[2]
+        .wait_for_view("the result", |view| view.register.cards.deferred.is_empty())
+        .await;
+    refunds()
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_register_that_returns_cut_off_makes_a_refund_only_if_it_is_still_owed() {
+    let refunds = tokio::join!(
+        refunds_after_returning_cut_off(true),
+        refunds_after_returning_cut_off(false)
+    );
+    assert_eq!(refunds, (0, 1));
 }

@@ -145,8 +145,12 @@ async fn complete_refund(
         return found;
     }
 
-    // A manager may have refunded the customer while this lane was off.
-    payments.catch_up(CATCH_UP_TIMEOUT).await;
+    // A manager may have refunded the customer while this lane was away.
+    if !payments.is_current().await {
+        let reason = "the lane has not caught up with its store".to_owned();
+        return CardResponse::Unknown { reason };
+    }
+
     let lane = services.identity.lane;
     match services
         .tentative

@@ -66,4 +66,8 @@ pub trait CardPayments: Send + Sync {
 
     /// Waits up to `limit` until the lane has applied what the store has committed.
     async fn catch_up(&self, limit: Duration);
+
+    /// Returns whether the lane has applied every decision that the store has made so far. A lane that is cut off, or
+    /// that has opened without the store's vote, says no at once.
+    async fn is_current(&self) -> bool;
 }

@@ -57,6 +57,11 @@ impl<'a> Reservations<'a> {
         }
     }
 
+    /// See [`Reservations::provisional`].
+    pub fn is_provisional(&self) -> bool {
+        self.is_provisional
+    }
+
     pub(crate) fn is_uncontended(&self) -> bool {
         self.shares.is_none()
     }

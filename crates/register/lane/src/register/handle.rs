@@ -220,6 +220,10 @@ impl CardPayments for RegisterHandle {
     async fn catch_up(&self, limit: Duration) {
         self.sources.reservations.catch_up(limit).await;
     }
+
+    async fn is_current(&self) -> bool {
+        self.sources.reservations.is_current().await
+    }
 }
 
 /// Returns the fact for an event that no request has caused.

@@ -309,21 +309,31 @@ impl ReservationClient {
 
     /// Waits up to `limit` for this lane to apply everything the store has committed so far.
     pub async fn catch_up(&self, limit: Duration) {
-        let current = async {
-            loop {
-                if let Some((index, _)) = self.clone().claim(Vec::new()).await {
-                    return drop(
-                        self.core
-                            .replica
-                            .watch_applied_index()
-                            .wait_for(|applied| *applied >= index)
-                            .await,
-                    );
-                }
-                self.core.clock.sleep(REVIEW_INTERVAL).await;
+        self.core.timeout(limit, self.apply_committed()).await;
+    }
+
+    /// Returns whether this lane has applied everything that the store has committed so far, in any epoch.
+    pub async fn is_current(&self) -> bool {
+        let core = &self.core;
+        if !core.has_quorum() {
+            return false;
+        }
+
+        let applied = core.timeout(CLAIM_TIMEOUT, self.apply_committed()).await;
+        let is_provisional = core
+            .state
+            .view(|store| Ok(core.reservations(&[], store).is_provisional()));
+        applied.is_some() && matches!(is_provisional, Ok(false))
+    }
+
+    async fn apply_committed(&self) {
+        loop {
+            if let Some((index, _)) = self.clone().claim(Vec::new()).await {
+                let mut applied = self.core.replica.watch_applied_index();
+                return drop(applied.wait_for(|applied| *applied >= index).await);
             }
-        };
-        self.core.timeout(limit, current).await;
+            self.core.clock.sleep(REVIEW_INTERVAL).await;
+        }
     }
 
     /// Runs the background task that periodically does the following:

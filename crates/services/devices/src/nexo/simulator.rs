@@ -51,6 +51,8 @@ pub enum ReversalBehavior {
     Refuse,
     /// Supports no referenced refunds. The customer then presents another card than the one that paid.
     AskForCard,
+    /// Closes the connection without refunding.
+    Disconnect,
 }
 
 /// A function that chooses the behavior for a payment, given the number of earlier payments.
@@ -289,6 +291,7 @@ fn reply(request: &Value, state: &Mutex<TerminalState>) -> Option<Value> {
             behavior = (state.script)(index);
             respond(state.pay(header, body, behavior)?)
         }
+        "Reversal" if state.reversals == ReversalBehavior::Disconnect => return None,
         "Reversal" => respond(state.reverse(header, body)?),
         "TransactionStatus" => respond(state.status(body)),
         "Login" => respond(json!({ "Response": success() })),
