@@ -464,8 +464,8 @@ by_topic! {
                 late: bool,
                 at: LocalTime,
             },
-            /// A request with an unknown outcome was deferred for manual review. The sale continues as if the request
-            /// had not been made.
+            /// A request with an unknown outcome was deferred for manual review. The sale continues without a
+            /// payment, and counts a refund as made.
             CardDeferred {
                 request: Box<CardRequest>,
                 /// Why the outcome is unknown.

@@ -306,7 +306,7 @@ pub enum ExceptionKind {
     /// This store cannot use some of the records in a head office publication. The rest of the publication
     /// was applied.
     RecordsRejected,
-    /// A card charge or refund has an unknown outcome, and the sale continued without it.
+    /// A card charge or refund has an unknown outcome, and was deferred.
     CardInDoubt,
     /// The outcome of an in-doubt card payment has become known.
     CardResolved,
