@@ -78,6 +78,7 @@ pub use reservations::escrow::{EscrowRecord, Grant, Holder, ReservationTotals, S
 pub use reservations::limits::REDEMPTION_DAYS_KEPT;
 pub use reservations::wallet::{Wallet, lease_expiry_ms};
 pub use sales::gift_card_claims::GiftCardClaim;
+pub use state::overlay::scan_with_changes;
 pub use state::records::{
     AppliedPublication, ExceptionKind, ExceptionRecord, InvitationId, InvitationRecord,
     LaneDayRecord, LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord,

@@ -58,39 +58,56 @@ impl ChangedRows {
 
         let mut changed = changed
             .range::<[u8], _>((Bound::Included(from), Bound::Unbounded))
-            .peekable();
-        let mut rows: Vec<Row> = Vec::new();
-        let mut from = from.to_vec();
-        while rows.len() < limit {
-            let wanted = limit - rows.len();
-            let page = below.scan(table, &from, wanted)?;
-            let is_last = page.len() < wanted;
-            if let Some((last, _)) = page.last() {
-                from = [last.as_slice(), &[0]].concat();
-            }
+            .map(|(key, value)| (key.as_slice(), value.as_deref()));
+        scan_with_changes(below, &mut changed, table, from, limit)
+    }
+}
 
-            for (key, value) in page {
-                while rows.len() < limit
-                    && let Some((key, value)) = changed.next_if(|(changed, _)| **changed < key)
-                {
-                    rows.extend(value.clone().map(|value| (key.clone(), value)));
-                }
-                match changed.next_if(|(changed, _)| **changed == key) {
-                    Some((_, value)) => rows.extend(value.clone().map(|value| (key, value))),
-                    None => rows.push((key, value)),
-                }
-            }
+/// Scans `below` as if `changed` had been written to it. `changed` yields the table's changed rows from `from` onward,
+/// in key order, with `None` for a deleted one.
+///
+/// # Errors
+///
+/// Fails if `below` cannot be read.
+pub fn scan_with_changes(
+    below: &dyn Tables,
+    changed: &mut dyn Iterator<Item = (&[u8], Option<&[u8]>)>,
+    table: Table,
+    from: &[u8],
+    limit: usize,
+) -> Result<Vec<Row>> {
+    let mut changed = changed.peekable();
+    let mut rows: Vec<Row> = Vec::new();
+    let mut from = from.to_vec();
+    while rows.len() < limit {
+        let wanted = limit - rows.len();
+        let page = below.scan(table, &from, wanted)?;
+        let is_last = page.len() < wanted;
+        if let Some((last, _)) = page.last() {
+            from = [last.as_slice(), &[0]].concat();
+        }
 
-            if is_last {
-                let rest = changed.filter_map(|(key, value)| Some((key.clone(), value.clone()?)));
-                rows.extend(rest.take(limit.saturating_sub(rows.len())));
-                break;
+        for (key, value) in page {
+            while rows.len() < limit
+                && let Some((key, value)) = changed.next_if(|(changed, _)| **changed < *key)
+            {
+                rows.extend(value.map(|value| (key.to_vec(), value.to_vec())));
+            }
+            match changed.next_if(|(changed, _)| **changed == *key) {
+                Some((_, value)) => rows.extend(value.map(|value| (key, value.to_vec()))),
+                None => rows.push((key, value)),
             }
         }
 
-        rows.truncate(limit);
-        Ok(rows)
+        if is_last {
+            let rest = changed.filter_map(|(key, value)| Some((key.to_vec(), value?.to_vec())));
+            rows.extend(rest.take(limit.saturating_sub(rows.len())));
+            break;
+        }
     }
+
+    rows.truncate(limit);
+    Ok(rows)
 }
 
 /// Tables that buffer writes in memory and leave the underlying tables unchanged.
