@@ -92,7 +92,9 @@ async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
     };
     store.lanes[0].sign_in().await;
     store.lanes[0].stop();
-    execute_sql("CREATE TRIGGER stuck BEFORE INSERT ON kv BEGIN SELECT raise(FAIL, 'stuck'); END");
+    execute_sql(
+        "CREATE TRIGGER stuck BEFORE INSERT ON recent BEGIN SELECT raise(FAIL, 'stuck'); END",
+    );
 
     // The lane has restarted itself as often as it may, so it keeps running with its Raft node stopped.
     let history = format!(r#"{{"repairs":[],"restarts_ms":{:?}}}"#, [now_ms(); 5]);

@@ -350,12 +350,15 @@ impl StoreFixture {
 
     /// Removes the entry at this position in the store's order from a lane's state.
     pub fn remove_applied(&self, lane: usize, position: u64) {
-        let sql = "DELETE FROM kv WHERE tbl = 2 AND key = ?1";
-        self.execute_sql(
-            &self.dir(lane).join("store.db"),
-            sql,
-            [position.to_be_bytes()],
-        );
+        self.in_state(lane, |tables, _| {
+            let key = position.to_be_bytes();
+            assert!(
+                ledger::Tables::get(tables, ledger::Table::Entry, &key)
+                    .unwrap()
+                    .is_some()
+            );
+            ledger::Tables::set(tables, ledger::Table::Entry, &key, None).unwrap();
+        });
     }
 
     /// In the journal of `lane`, replaces the bytes of an entry that the first lane created.

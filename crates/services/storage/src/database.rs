@@ -822,7 +822,7 @@ const CHECKPOINT_PAGES: u64 = 1000;
 /// The number of pages after which the writer runs a checkpoint itself, delaying one commit. This bounds the
 /// log when continuous commits keep the background checkpoint from finishing.
 const CHECKPOINT_WAIT_PAGES: u64 = 16 * CHECKPOINT_PAGES;
-const PAGE_BYTES: u64 = 4096;
+pub(crate) const PAGE_BYTES: u64 = 4096;
 /// The estimated number of extra pages that a commit writes for the B-tree path to its rows.
 const COMMIT_PAGES: u64 = 3;
 

@@ -16,6 +16,7 @@ use crate::database::{DatabaseKind, find_damage, inspection_error};
 use crate::journal::sealed::{self, PageLimits, PageSource, SegmentCache};
 use crate::journal::{self, JOURNAL};
 use crate::raft_log::RAFT_LOG;
+use crate::state::recent::RecentRows;
 use crate::state::{self, STATE};
 use crate::{Result, SEGMENTS_FOLDER, Segment, SegmentId, SegmentPresence, StorageError};
 
@@ -135,21 +136,39 @@ impl OfflineJournal {
 }
 
 /// The store's state as a lane has applied it, opened for reading.
-pub struct OfflineState(ReadOnly);
+pub struct OfflineState {
+    database: ReadOnly,
+    recent: RecentRows,
+}
 
 impl OfflineState {
     /// Opens a consistent snapshot of the state in a lane's data directory.
     pub fn open(dir: &Path) -> Result<OfflineState> {
-        ReadOnly::open(dir, &STATE).map(OfflineState)
+        let database = ReadOnly::open(dir, &STATE)?;
+        let recent = database.query(RecentRows::load)?;
+        Ok(OfflineState { database, recent })
     }
 
     pub fn tables(&self) -> &dyn Tables {
-        &self.0
+        self
     }
 
     /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64> {
-        self.0.query(state::applied_index)
+        self.database
+            .query(|connection| state::applied_index(connection, &self.recent))
+    }
+}
+
+impl Tables for OfflineState {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
+        self.database
+            .query(|connection| self.recent.get(connection, table as u8, key))
+            .map_err(TableError::unreadable)
+    }
+
+    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
+        self.recent.scan(&self.database, table, from, limit)
     }
 }
 
@@ -220,6 +239,7 @@ impl ReadOnly {
     }
 }
 
+/// Reads a state's rows as they were last written back.
 impl Tables for ReadOnly {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
         self.query(|connection| state::get(connection, table as u8, key))

@@ -16,6 +16,7 @@ use providers::{SharedDisk, SqliteLocation};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, params};
 
 use crate::database::{DatabaseConnection, is_damage, not_durable_error, run_cached};
+use crate::state::recent::RecentRows;
 use crate::state::{self, PRIVATE_TABLE, STATE};
 use crate::{Result, StateReader, StorageError};
 
@@ -152,7 +153,15 @@ impl Snapshots {
         let connection = slot
             .open(OpenFlags::SQLITE_OPEN_READ_WRITE)
             .map_err(|error| slot.bad_snapshot_error(error))?;
-        edit(&connection).map_err(|error| slot.write_error(&error))?;
+        let complete = || {
+            // The rows are synced once, below.
+            connection
+                .execute_batch("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN")?;
+            RecentRows::load(&connection)?.write_back(&connection)?;
+            edit(&connection)?;
+            connection.execute_batch("COMMIT")
+        };
+        complete().map_err(|error| slot.write_error(&error))?;
 
         let seal = compute_seal(&connection).map_err(|error| slot.bad_snapshot_error(error))?;
         make_durable(&connection).map_err(|error| slot.write_error(&error))?;
@@ -391,15 +400,15 @@ fn make_durable(connection: &Connection) -> rusqlite::Result<()> {
     )
 }
 
-struct RawRow<'a> {
-    table: u8,
-    key: &'a [u8],
-    value: &'a [u8],
+pub(crate) struct RawRow<'a> {
+    pub table: u8,
+    pub key: &'a [u8],
+    pub value: &'a [u8],
 }
 
 /// Encodes a row for transfer: the table number, the key and value lengths (big-endian u32), the key, and the
 /// value.
-fn write_row(bytes: &mut Vec<u8>, table: u8, key: &[u8], value: &[u8]) {
+pub(crate) fn write_row(bytes: &mut Vec<u8>, table: u8, key: &[u8], value: &[u8]) {
     bytes.extend_from_slice(&row_header(table, key, value));
     bytes.extend_from_slice(key);
     bytes.extend_from_slice(value);
@@ -413,7 +422,7 @@ fn row_header(table: u8, key: &[u8], value: &[u8]) -> [u8; 9] {
 }
 
 /// Decodes rows written by [`write_row`]. Returns `None` if the input is malformed.
-fn read_rows(mut bytes: &[u8]) -> Option<Vec<RawRow<'_>>> {
+pub(crate) fn read_rows(mut bytes: &[u8]) -> Option<Vec<RawRow<'_>>> {
     let mut rows = Vec::new();
     while !bytes.is_empty() {
         let [table, k0, k1, k2, k3, v0, v1, v2, v3] = *bytes.split_off(..9)?.first_chunk::<9>()?;

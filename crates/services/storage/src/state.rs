@@ -4,9 +4,12 @@
 //! they describe, and a reader never sees part of a transaction. A power failure may roll back the latest
 //! transactions, which are then reapplied from the Raft log.
 //!
-//! There is one writer. Any number of readers can run without waiting for it.
+//! There is one writer. Any number of readers can run without waiting for it. See [`recent`] for how rows are stored.
+
+pub(crate) mod recent;
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};
 
@@ -22,6 +25,7 @@ use crate::database::{
 };
 use crate::snapshot::{RowKey, RowRange};
 use crate::{QuarantinedFile, Result, SnapshotFile, StorageError};
+use recent::RecentRows;
 
 /// The maximum number of idle read connections. More are opened as needed for concurrent reads.
 const IDLE_READERS_MAX: usize = 4;
@@ -38,12 +42,14 @@ pub(crate) const STATE: DatabaseKind = DatabaseKind {
     migrations: &[],
     schema: "CREATE TABLE kv (
         tbl INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, PRIMARY KEY (tbl, key)
-    ) WITHOUT ROWID",
+    ) WITHOUT ROWID;
+    CREATE TABLE recent (position INTEGER PRIMARY KEY, rows BLOB NOT NULL);
+    INSERT INTO recent (rows) VALUES (x'')",
     durability: Durability::AtCheckpoint,
     auto_checkpoint_pages: 2000,
     has_page_checksums: true,
     cache_kib: 16 * 1024,
-    verify: database::skip_verification,
+    verify: |connection| RecentRows::load(connection).map(|_| None),
 };
 
 /// The state database's single writer and a cloneable reader.
@@ -56,14 +62,30 @@ impl StateDb {
     /// Opens or creates the state in a lane's data directory. A damaged state is quarantined, and consensus
     /// rebuilds it from the last snapshot and the log.
     pub fn open(disk: SharedDisk) -> Result<(StateDb, Option<QuarantinedFile>)> {
-        let (database, connection, quarantined) = database::open(&disk, &STATE, None)?;
-        let lanes = Arc::new(LaneCache(Mutex::new(Some(Arc::default()))));
+        match StateDb::load(&disk) {
+            // The damage has been recorded, so this attempt checks the file.
+            Err(error) if error.is_damaged() => StateDb::load(&disk),
+            opened => opened,
+        }
+    }
+
+    fn load(disk: &SharedDisk) -> Result<(StateDb, Option<QuarantinedFile>)> {
+        let (database, connection, quarantined) = database::open(disk, &STATE, None)?;
+        let committed = Arc::new(Committed {
+            recent: Mutex::new(connection.attempt("read", RecentRows::load)?),
+            lanes: Mutex::new(Some(Arc::default())),
+        });
+
         let reader = StateReader(Arc::new(Pool {
-            lanes: lanes.clone(),
+            committed: committed.clone(),
             database,
             idle: Mutex::default(),
         }));
-        let writer = StateWriter { lanes, connection };
+        let writer = StateWriter {
+            committed,
+            write_back_bytes: connection.attempt("read", recent::write_back_bytes)?,
+            connection,
+        };
         Ok((StateDb { writer, reader }, quarantined))
     }
 
@@ -72,25 +94,22 @@ impl StateDb {
     }
 }
 
-/// The decoded list of lanes, which many tasks read after every write.
-///
-/// Each state of the database has its own cell, and there is none during a write. A list is therefore never older
-/// than what another read has already seen.
-struct LaneCache(Mutex<Option<Arc<OnceLock<Vec<LaneRecord>>>>>);
-
-impl LaneCache {
-    fn suspend_during<T>(&self, write: impl FnOnce() -> T) -> T {
-        *self.0.lock() = None;
-        let result = write();
-        *self.0.lock() = Some(Arc::default());
-        result
-    }
+/// What the writer shares with the readers about its last transaction.
+struct Committed {
+    recent: Mutex<RecentRows>,
+    /// The decoded list of lanes, which many tasks read after every write.
+    ///
+    /// Each state of the database has its own cell, and there is none during a write. A list is therefore never older
+    /// than what another read has already seen.
+    lanes: Mutex<Option<Arc<OnceLock<Vec<LaneRecord>>>>>,
 }
 
 /// The state's only writer.
 pub struct StateWriter {
-    lanes: Arc<LaneCache>,
+    committed: Arc<Committed>,
     connection: DatabaseConnection,
+    /// See [`recent::write_back_bytes`].
+    write_back_bytes: usize,
 }
 
 impl StateWriter {
@@ -99,16 +118,29 @@ impl StateWriter {
         &mut self,
         write: impl FnOnce(&mut StateTransaction<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
-        self.lanes.suspend_during(|| {
-            database::transact(&self.connection, || {
-                let mut transaction = StateTransaction { view: self.view() };
-                let outcome = write(&mut transaction);
-                match transaction.view.failed.into_inner() {
-                    Some(error) => Err(error.into()),
-                    None => outcome,
-                }
-            })
-        })
+        let mut transaction = StateTransaction {
+            view: View::new(&self.connection, self.committed.recent.lock().clone()),
+            changed: BTreeSet::new(),
+            changed_bytes: 0,
+            write_back_bytes: self.write_back_bytes,
+            has_written_back: false,
+        };
+
+        *self.committed.lanes.lock() = None;
+        let outcome = database::transact(&self.connection, || {
+            let outcome = write(&mut transaction);
+            transaction.view.check()?;
+            let value = outcome?;
+            transaction.finish()?;
+            Ok(value)
+        });
+
+        if outcome.is_ok() {
+            self.write_back_bytes = transaction.write_back_bytes;
+            *self.committed.recent.lock() = transaction.view.recent;
+        }
+        *self.committed.lanes.lock() = Some(Arc::default());
+        outcome
     }
 
     /// Sets whether each commit makes itself and all earlier ones durable. Unlike
@@ -149,7 +181,7 @@ impl StateWriter {
     }
 
     fn view(&self) -> View<'_> {
-        View::new(&self.connection)
+        View::new(&self.connection, self.committed.recent.lock().clone())
     }
 
     /// Replaces the whole state with a snapshot's rows, provided that they match its seal. Only the
@@ -161,8 +193,10 @@ impl StateWriter {
     /// The change becomes durable at a later checkpoint. If power fails before that, the state is restored
     /// from the snapshot again.
     pub fn replace_with(&mut self, snapshot: &SnapshotFile) -> Result<()> {
-        self.lanes.suspend_during(|| {
-            database::transact(&self.connection, || snapshot.copy_into(&self.connection))
+        self.transaction(|transaction| {
+            transaction.attempt(RecentRows::discard)?;
+            transaction.has_written_back = true;
+            snapshot.copy_into(transaction.view.connection)
         })
     }
 }
@@ -174,6 +208,11 @@ impl StateWriter {
 /// later statements would then run outside the transaction.
 pub struct StateTransaction<'a> {
     view: View<'a>,
+    /// The rows that have been changed only in memory, and about how much that has written.
+    changed: BTreeSet<recent::Key>,
+    changed_bytes: usize,
+    write_back_bytes: usize,
+    has_written_back: bool,
 }
 
 impl StateTransaction<'_> {
@@ -184,20 +223,51 @@ impl StateTransaction<'_> {
 
     /// Stores a value outside the ledger's tables. It is included in snapshots but not in the state hash.
     pub fn set_private(&mut self, name: &str, value: &[u8]) -> Result<()> {
-        self.attempt("write", |connection| {
-            put(connection, PRIVATE_TABLE, name.as_bytes(), Some(value))
-        })
+        self.write(PRIVATE_TABLE, name.as_bytes(), Some(value))
+    }
+
+    fn write(&mut self, table: u8, key: &[u8], value: Option<&[u8]>) -> Result<()> {
+        self.view.check()?;
+
+        let key = recent::key_of(table, key);
+        self.changed_bytes += key.len() + value.map_or(0, <[u8]>::len);
+        self.view.recent.set(key.clone(), value);
+        self.changed.insert(key);
+
+        if self.view.recent.bytes() + self.changed_bytes >= self.write_back_bytes {
+            self.write_back()?;
+        }
+        Ok(())
+    }
+
+    fn write_back(&mut self) -> Result<()> {
+        self.changed.clear();
+        self.changed_bytes = 0;
+        self.has_written_back = true;
+        self.attempt(RecentRows::write_back)
+    }
+
+    /// Writes the rows that are only in memory.
+    fn finish(&mut self) -> Result<()> {
+        if self.has_written_back {
+            // A reader of the new generation may see no recent rows, so `kv` needs the whole transaction.
+            self.write_back()?;
+            self.write_back_bytes =
+                self.attempt(|_, connection| recent::write_back_bytes(connection))?;
+        } else if !self.changed.is_empty() {
+            let changed = std::mem::take(&mut self.changed);
+            self.attempt(|recent, connection| recent.append(connection, &changed))?;
+        }
+        Ok(())
     }
 
     fn attempt<T>(
-        &self,
-        action: &'static str,
-        work: impl FnOnce(&Connection) -> rusqlite::Result<T>,
+        &mut self,
+        write: impl FnOnce(&mut RecentRows, &Connection) -> rusqlite::Result<T>,
     ) -> Result<T> {
-        if let Some(error) = &*self.view.failed.borrow() {
-            return Err(error.clone());
-        }
-        work(self.view.connection).map_err(|error| self.view.failed(action, &error))
+        self.view.check()?;
+        write(&mut self.view.recent, self.view.connection)
+            .map_err(|error| self.view.failed("write", &error))
     }
 }
 
@@ -212,23 +282,19 @@ fn to_table_error(action: &'static str) -> impl FnOnce(StorageError) -> TableErr
 
 impl Tables for StateTransaction<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        self.attempt("read", |connection| get(connection, table as u8, key))
-            .map_err(to_table_error("read"))
+        self.view.check().map_err(to_table_error("read"))?;
+        self.view.get(table, key)
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
         debug_assert_ne!(table as u8, PRIVATE_TABLE, "the ledger has no private rows");
-        self.attempt("write", |connection| {
-            put(connection, table as u8, key, value)
-        })
-        .map_err(to_table_error("written"))
+        self.write(table as u8, key, value)
+            .map_err(to_table_error("written"))
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        self.attempt("read", |connection| {
-            scan(connection, table as u8, from, limit)
-        })
-        .map_err(to_table_error("read"))
+        self.view.check().map_err(to_table_error("read"))?;
+        self.view.scan(table, from, limit)
     }
 }
 
@@ -256,16 +322,23 @@ pub(crate) fn put(
 /// A view of the state through one connection. It is consistent if the connection is in a transaction.
 struct View<'a> {
     connection: &'a DatabaseConnection,
+    recent: RecentRows,
     /// The first error, saved in case the caller ignores it.
     failed: RefCell<Option<StorageError>>,
 }
 
 impl<'a> View<'a> {
-    fn new(connection: &'a DatabaseConnection) -> Self {
+    fn new(connection: &'a DatabaseConnection, recent: RecentRows) -> Self {
         View {
             connection,
+            recent,
             failed: RefCell::new(None),
         }
+    }
+
+    /// Returns the first error.
+    fn check(&self) -> Result<()> {
+        self.failed.borrow().clone().map_or(Ok(()), Err)
     }
 
     fn failed(&self, action: &'static str, error: &rusqlite::Error) -> StorageError {
@@ -278,22 +351,37 @@ impl<'a> View<'a> {
     }
 
     pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>> {
-        get(self.connection, PRIVATE_TABLE, name.as_bytes())
+        self.recent
+            .get(self.connection, PRIVATE_TABLE, name.as_bytes())
             .map_err(|error| self.failed("read", &error))
     }
 
     pub fn applied_index(&self) -> Result<u64> {
-        applied_index(self.connection).map_err(|error| self.failed("read", &error))
+        applied_index(self.connection, &self.recent).map_err(|error| self.failed("read", &error))
     }
 }
 
 impl Tables for View<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        get(self.connection, table as u8, key).map_err(|error| self.read_error(&error))
+        let value = self.recent.get(self.connection, table as u8, key);
+        value.map_err(|error| self.read_error(&error))
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        scan(self.connection, table as u8, from, limit).map_err(|error| self.read_error(&error))
+        self.recent.scan(&WrittenBack(self), table, from, limit)
+    }
+}
+
+/// A view without its recent rows.
+struct WrittenBack<'a>(&'a View<'a>);
+
+impl Tables for WrittenBack<'_> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
+        get(self.0.connection, table as u8, key).map_err(|error| self.0.read_error(&error))
+    }
+
+    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
+        scan(self.0.connection, table as u8, from, limit).map_err(|error| self.0.read_error(&error))
     }
 }
 
@@ -355,8 +443,8 @@ pub(crate) fn scan(
 }
 
 /// Reads the applied index, which is 0 if nothing has been applied.
-pub(crate) fn applied_index(connection: &Connection) -> rusqlite::Result<u64> {
-    let Some(bytes) = get(connection, PRIVATE_TABLE, APPLIED_INDEX_KEY.as_bytes())? else {
+pub(crate) fn applied_index(connection: &Connection, recent: &RecentRows) -> rusqlite::Result<u64> {
+    let Some(bytes) = recent.get(connection, PRIVATE_TABLE, APPLIED_INDEX_KEY.as_bytes())? else {
         return Ok(0);
     };
     bytes
@@ -370,7 +458,7 @@ pub(crate) fn applied_index(connection: &Connection) -> rusqlite::Result<u64> {
 pub struct StateReader(Arc<Pool>);
 
 struct Pool {
-    lanes: Arc<LaneCache>,
+    committed: Arc<Committed>,
     database: Database,
     idle: Mutex<Vec<DatabaseConnection>>,
 }
@@ -388,7 +476,7 @@ impl StateReader {
 
     /// Returns [`StoreView::lanes`], which is read and decoded only once after each write.
     pub fn lanes(&self) -> Result<Vec<LaneRecord>> {
-        let cell = self.0.lanes.0.lock().clone().unwrap_or_default();
+        let cell = self.0.committed.lanes.lock().clone().unwrap_or_default();
         if let Some(lanes) = cell.get() {
             return Ok(lanes.clone());
         }
@@ -412,6 +500,7 @@ impl StateReader {
         self.0.database.damage_record().first_error()
     }
 
+    /// Reads rows as they were last written back, which is enough to spare most of a snapshot's transfer.
     pub(crate) fn read_range(&self, start: &RowKey) -> Result<RowRange> {
         self.with_view(|view| {
             RowRange::read(view.connection, start).map_err(|error| view.failed("read", &error))
@@ -438,17 +527,19 @@ impl StateReader {
             None => database.connect_reader()?,
         };
 
-        let failed = |error| database.classify_error("read", &error);
-        run_cached(&connection, "BEGIN", []).map_err(failed)?;
-        let view = View::new(&connection);
-        read(&view);
+        let recent = self.0.committed.recent.lock().clone();
+        let mut outcome = Ok(());
+        recent
+            .read_consistently(&connection, |recent| {
+                let view = View::new(&connection, recent);
+                read(&view);
+                outcome = view.check();
+            })
+            .map_err(|error| database.classify_error("read", &error))?;
 
         // If any read failed, return its error instead of the closure's result. Do not reuse the connection,
         // because SQLite may have ended its transaction.
-        if let Some(error) = view.failed.into_inner() {
-            return Err(error);
-        }
-        run_cached(&connection, "COMMIT", []).map_err(failed)?;
+        outcome?;
 
         let mut idle = self.0.idle.lock();
         if idle.len() < IDLE_READERS_MAX {

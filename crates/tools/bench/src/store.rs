@@ -52,8 +52,8 @@ pub struct BenchStoreArgs {
     /// The number of scans per measurement.
     #[arg(long, default_value_t = 2000)]
     pub scans: u32,
-    /// The number of sales over which disk writes are averaged.
-    #[arg(long, default_value_t = 90, value_parser = clap::value_parser!(u32).range(1..))]
+    /// The number of sales over which disk writes are averaged. The default includes several write-backs of the state.
+    #[arg(long, default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..))]
     pub sales: u32,
     /// The number of times to kill the leader.
     #[arg(long, default_value_t = 5)]

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use ledger::{Table, Tables, compute_hash};
+use ledger::{MemoryTables, Table, Tables, compute_hash};
 
 use super::{TestDir, overwrite};
 use crate::{
@@ -114,6 +114,102 @@ fn transactions_are_atomic_and_persistent() {
         Some(7_u64.to_be_bytes().to_vec())
     );
     assert_eq!(state.writer.read_private("other").unwrap(), None);
+}
+
+/// Random transactions of all sizes, some of which fail, with restarts and snapshots between them.
+#[test]
+fn every_reader_sees_the_same_rows_as_a_map_in_memory() {
+    const TABLES: [Table; 2] = [Table::Item, Table::Stock];
+
+    let mut rng = fastrand::Rng::with_seed(1);
+    let mut state = Lane::new();
+    let mut expected = MemoryTables::default();
+    let check = |seen: &dyn Tables, expected: &dyn Tables, rng: &mut fastrand::Rng| {
+        for table in TABLES {
+            let (key, limit) = ([rng.u8(..)], rng.usize(..20));
+            assert_eq!(seen.get(table, &key), expected.get(table, &key));
+            assert_eq!(
+                seen.scan(table, &key, limit),
+                expected.scan(table, &key, limit)
+            );
+            assert_eq!(seen.scan(table, &[], 999), expected.scan(table, &[], 999));
+        }
+    };
+
+    for index in 1..=300 {
+        let mut written = expected.clone();
+        let is_failing = rng.u8(..8) == 0;
+        let outcome = state.writer.transaction(|tables| {
+            for _ in 0..rng.choice([0, 1, 10, 10, 10, 400]).unwrap() {
+                let (table, key) = (rng.choice(TABLES).unwrap(), [rng.u8(..)]);
+                let value = vec![rng.u8(..); rng.choice([0, 1, 600]).unwrap()];
+                let value = (rng.u8(..4) > 0).then_some(&value[..]);
+                tables.set(table, &key, value)?;
+                written.set(table, &key, value)?;
+            }
+            check(tables, &written, &mut rng);
+
+            if is_failing {
+                return Err(StorageError::Closed { file: "x".into() });
+            }
+            tables.set_applied_index(index)
+        });
+        assert_eq!(outcome.is_err(), is_failing);
+        if !is_failing {
+            expected = written;
+        }
+
+        match rng.u8(..30) {
+            0 => state = Lane::open(state.close()),
+            1 => {
+                let snapshot = state.snapshot();
+                state.fill(Table::Item, 0..3, Some(9));
+                state.writer.replace_with(&snapshot).unwrap();
+            }
+            _ => {}
+        }
+
+        let read = |tables: &dyn Tables| check(tables, &expected, &mut rng);
+        state.reader.read(read).unwrap();
+        let offline = OfflineState::open(&state.dir.path).unwrap();
+        check(offline.tables(), &expected, &mut rng);
+    }
+}
+
+#[test]
+fn a_transaction_writes_few_pages_however_scattered_its_rows_are() {
+    let mut state = Lane::new();
+    state.fill(Table::Item, 0..1_000, Some(1));
+    let log = state.dir.file("store.db-wal");
+    let before = log.metadata().unwrap().len();
+
+    let written = state.writer.transaction(|tables| {
+        for key in (0..1_000_u32).step_by(25) {
+            tables.set(Table::Item, &key.to_be_bytes(), Some(&[2; 100]))?;
+        }
+        tables.set_applied_index(2)
+    });
+    written.unwrap();
+
+    let pages = (log.metadata().unwrap().len() - before) / 4096;
+    assert!((1..=5).contains(&pages), "{pages} pages for 40 rows");
+}
+
+#[test]
+fn a_state_that_has_lost_a_recent_transaction_is_quarantined() {
+    let mut state = Lane::new();
+    (1..=3).for_each(|index| state.apply(index, 10));
+    let dir = state.close();
+
+    let connection = crate::open_checked(dir.file("store.db")).unwrap();
+    let lose = "DELETE FROM recent WHERE position = 3";
+    assert_eq!(connection.execute(lose, []).unwrap(), 1);
+    drop(connection);
+
+    assert!(OfflineState::open(&dir.path).err().unwrap().is_damaged());
+    let (state, quarantined) = StateDb::open(dir.disk()).unwrap();
+    assert!(quarantined.is_some());
+    assert_eq!(state.reader.applied_index().unwrap(), 0);
 }
 
 #[test]
@@ -370,14 +466,9 @@ fn rejects_a_snapshot_that_does_not_match_its_seal() {
 
     // Changes two bytes of a value in the sealed file, which is more than its checksum can correct.
     let bytes = std::fs::read(snapshot.path()).unwrap();
-    let middle = bytes.len() / 2;
-    let needle = 5_u64.to_be_bytes();
-    let at = middle
-        + bytes[middle..]
-            .windows(8)
-            .position(|w| w == needle)
-            .unwrap();
-    overwrite(snapshot.path(), at as u64 + 6, &[6, 6]);
+    let row = [&1000_u32.to_be_bytes()[..], &5_u64.to_be_bytes()].concat();
+    let at = bytes.windows(12).position(|it| it == row).unwrap();
+    overwrite(snapshot.path(), at as u64 + 10, &[6, 6]);
     let refused = state.writer.replace_with(&snapshot).unwrap_err();
     assert!(refused.is_bad_snapshot(), "{refused}");
     assert_eq!(common_value(&state.reader), (5, 2000));
