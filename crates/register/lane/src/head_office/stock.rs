@@ -26,8 +26,11 @@ const PAUSE: Duration = Duration::from_secs(2);
 const PAUSE_PER_PAGE: Duration = Duration::from_secs(1);
 /// The additional pause after a report with changes, which limits the load of busy stores on head office.
 const PAUSE_AFTER_CHANGES: Duration = Duration::from_secs(3);
-/// How soon the store confirms its levels after any activity, or tries again after a failure.
-const CONFIRM_DELAY: Duration = Duration::from_secs(10);
+/// How soon the store confirms its levels after activity that has changed none of them. The next sale's report
+/// usually comes first.
+const CONFIRM_DELAY: Duration = Duration::from_secs(60);
+/// How soon the store tries again after a failure.
+const RETRY_DELAY: Duration = Duration::from_secs(10);
 /// How often an idle store confirms its levels. Other stores are shown the age of the last confirmation.
 const CONFIRM_INTERVAL: Duration = Duration::from_mins(15);
 /// The time between two fetches of the list of stores that nobody has asked for. It grows with the chain, all of whose
@@ -86,6 +89,8 @@ struct Reported {
     /// The price book version and the minute of the last report on labels, and whether it had a guarantee.
     labels: Option<(BookVersion, u64, bool)>,
     days: BTreeMap<BusinessDay, StockDayTotals>,
+    /// The valid closes, as of a report that came after their entries.
+    valid_closes: Vec<(BusinessDay, LaneId)>,
     /// The digest of each transfer.
     transfers: BTreeMap<String, u64>,
     /// The journal heads and the day at the last complete comparison.
@@ -346,7 +351,7 @@ impl Reporter {
     }
 
     /// Reports all changes and fetches any news. Returns the number of pages of items that it read.
-    async fn round(&mut self, core: &Core) -> Option<u32> {
+    async fn round(&mut self, core: &Core, is_uploading: bool) -> Option<u32> {
         let version = read(core, |store| Ok(store.version()))?;
         if self.merged != Some(version)
             && let Some((version, merged)) = merging::merge_duplicates(&self.register).await
@@ -372,14 +377,22 @@ impl Reporter {
         }
         self.report_labels(core, version).await?;
 
-        if self.unsent != HqStockReport::default() || core.clock.monotonic_time() >= self.confirm_at
-        {
+        // Head office can act on the valid closes only once it has their entries.
+        let valid_closes = Vec::from_iter(read(core, |store| store.valid_closes())?);
+        let has_changes =
+            self.unsent != HqStockReport::default() || valid_closes != self.reported.valid_closes;
+
+        if has_changes || core.clock.monotonic_time() >= self.confirm_at {
             self.send(HqStockReport {
-                valid_closes: Vec::from_iter(read(core, |store| store.valid_closes())?),
+                valid_closes: valid_closes.clone(),
                 is_complete: true,
                 ..HqStockReport::default()
             })
             .await?;
+
+            if !is_uploading {
+                self.reported.valid_closes = valid_closes;
+            }
         }
         Some(pages)
     }
@@ -426,14 +439,13 @@ pub async fn run(register: RegisterHandle, link: Arc<dyn HqLink>, uploader: Uplo
             stores_due = now + interval.min(STORES_INTERVAL_MAX);
         }
 
-        // Head office can act on the valid closes only once it has their entries.
         let is_uploading = uploader.status.borrow().since_ms.is_some();
         let tokens = reporter.tokens;
-        let Some(pages) = reporter.round(&core).await else {
+        let Some(pages) = reporter.round(&core, is_uploading).await else {
             reporter.reported.state = None;
             reporter.reported.orders_revision = None;
             reporter.confirm_at = now;
-            clock.sleep(CONFIRM_DELAY).await;
+            clock.sleep(RETRY_DELAY).await;
             continue;
         };
 
