@@ -330,6 +330,93 @@ async fn run((provider, key, terminals): (Provider, String, Vec<String>), mut rn
     assert_lacks!(store.lanes[0].run_cli("export", &[]), secret);
 }
 
+/// The store's only voter dies once Stripe has moved the money, and a lane without a reader takes over. The first lane
+/// has a quorum as soon as it restarts, but no takeover in its log. Returns what the card has paid once it matches the books.
+async fn card_total_after_the_only_voter_returns(is_refund: bool, ending: &str) -> i64 {
+    let (provider, key, terminals) = Provider::stripe();
+    let Provider::Stripe(account) = &provider else {
+        unreachable!("the provider is Stripe");
+    };
+    let mut store = start_store(2, false).await;
+    let key_file = store.write("key.toml", &key);
+    let (voter, other) = (0, 1);
+    let options = ["--terminal", &terminals[0], "--terminal-key", &key_file];
+    store.lanes[other].stop();
+    store.lanes[voter].reopen(&options).await;
+    store.lanes[other].restart().await;
+    store.wait_connected().await;
+    for lane in &store.lanes {
+        lane.sign_in_as(Role::Manager).await;
+    }
+
+    let lane = &store.lanes[voter];
+    lane.run_commands(&format!("scan {ITEM} x 10")).await;
+    if is_refund {
+        finish_sale(lane, false).await;
+        let sold = lane.last_receipt().await;
+        lane.run_commands(&format!("return {} 1 x 5", sold.id))
+            .await;
+    }
+
+    // Every request takes effect, but the lane never hears that the money has moved.
+    let moved = account.movements().len();
+    let mut is_cut = false;
+    account.set_network(move |request| {
+        is_cut |= request.method == "POST"
+            && (request.path.ends_with("refunds") || request.path.contains("process_payment"));
+        if is_cut {
+            Delivery::ResponseLost
+        } else {
+            Delivery::Complete
+        }
+    });
+    lane.execute(CARD).await;
+    wait_until("the money moves", async || {
+        account.movements().len() > moved
+    })
+    .await;
+    store.lanes[voter].kill();
+    account.set_network(|_| Delivery::Complete);
+
+    let taker = &store.lanes[other];
+    wait_until("the takeover", async || {
+        taker.try_commands("risk take over 1").await.is_ok()
+    })
+    .await;
+    taker.run_commands(ending).await;
+    assert!(taker.view().await.register.cart.is_none());
+
+    store.lanes[voter].reopen(&options).await;
+    store.lanes[voter].wait_for_sale_to_end().await;
+    let own = store.lanes[voter].view().await.register.receipts;
+    assert_eq!(own, u64::from(is_refund), "{ending}");
+
+    let charged = || provider.charges().values().sum::<i64>();
+    let booked = || {
+        let (receipts, _) = valid_receipts(&store.lanes[voter]);
+        let tenders = receipts.iter().flat_map(|it| &it.tenders);
+        let cards = tenders.filter(|tender| tender.card().is_some());
+        cards.map(|tender| tender.amount().minor()).sum::<i64>()
+    };
+    wait_until("Stripe agrees with the books", async || {
+        charged() == booked()
+    })
+    .await;
+    charged()
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn the_only_voter_does_not_complete_a_card_sale_that_was_taken_over() {
+    let (paid_in_cash, abandoned, half_refunded) = tokio::join!(
+        card_total_after_the_only_voter_returns(false, "leave card queue / cash"),
+        card_total_after_the_only_voter_returns(false, "leave card queue / take back / void sale"),
+        card_total_after_the_only_voter_returns(true, "leave card queue"),
+    );
+    assert_eq!((paid_in_cash, abandoned), (0, 0));
+    assert!(half_refunded > 0);
+}
+
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn stripe_charges_every_sale_once() {

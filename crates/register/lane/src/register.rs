@@ -22,6 +22,7 @@ mod decide;
 mod outbox;
 mod rebuild;
 mod response_cache;
+mod returning;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -17,6 +17,7 @@ use std::time::Duration;
 use cards::{CardTerminal, DeliveryState, TerminalPreferences};
 use futures::future::BoxFuture;
 use ledger::StoreView;
+
 use model::{
     CardRequest, CardResponse, CardState, Cart, DeclineCause, InheritedCardRequest,
     PendingCardRequest, Refusal,

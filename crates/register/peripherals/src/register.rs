@@ -64,10 +64,10 @@ pub trait CardPayments: Send + Sync {
     /// events are durable.
     async fn submit_card_response(&self, number: u64, answer: CardResponse) -> CommandResult;
 
-    /// Waits up to `limit` until the lane has applied what the store has committed.
+    /// Waits until the lane has applied what the store and the other lanes know. If it is cut off, that ends after `limit`.
     async fn catch_up(&self, limit: Duration);
 
-    /// Returns whether the lane has applied every decision that the store has made so far. A lane that is cut off, or
-    /// that has opened without the store's vote, says no at once.
+    /// Returns whether the lane has applied every decision that a manager has made so far. A lane that cannot reach
+    /// every open lane says no at once.
     async fn is_current(&self) -> bool;
 }

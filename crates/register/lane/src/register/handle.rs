@@ -218,11 +218,14 @@ impl CardPayments for RegisterHandle {
     }
 
     async fn catch_up(&self, limit: Duration) {
-        self.sources.reservations.catch_up(limit).await;
+        self.sources.catch_up(limit).await;
     }
 
     async fn is_current(&self) -> bool {
-        self.sources.reservations.is_current().await
+        self.sources.is_current().await.unwrap_or_else(|error| {
+            tracing::warn!(%error, "failed to check whether this lane has caught up");
+            false
+        })
     }
 }
 

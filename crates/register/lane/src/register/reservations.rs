@@ -250,6 +250,15 @@ impl ReservationClient {
     }
 
     async fn claim(self, share_requests: Vec<ShareRequest>) -> Option<(u64, Vec<Grant>)> {
+        self.claim_with(share_requests, &[]).await
+    }
+
+    /// Makes a claim that also carries the unapplied entries of `others`.
+    async fn claim_with(
+        &self,
+        share_requests: Vec<ShareRequest>,
+        others: &[LaneId],
+    ) -> Option<(u64, Vec<Grant>)> {
         let lane = self.core.identity.lane;
         let taken_over =
             share_requests
@@ -261,6 +270,7 @@ impl ReservationClient {
 
         // Skip unreadable lanes and entries here. The ingestor reads them too and reports the error.
         let entries = taken_over
+            .chain(others.iter().copied())
             .chain(self.absent_lanes_with_news().unwrap_or_default())
             .chain([lane])
             .unique()
@@ -309,26 +319,13 @@ impl ReservationClient {
 
     /// Waits up to `limit` for this lane to apply everything the store has committed so far.
     pub async fn catch_up(&self, limit: Duration) {
-        self.core.timeout(limit, self.apply_committed()).await;
+        self.core.timeout(limit, self.apply_committed(&[])).await;
     }
 
-    /// Returns whether this lane has applied everything that the store has committed so far, in any epoch.
-    pub async fn is_current(&self) -> bool {
-        let core = &self.core;
-        if !core.has_quorum() {
-            return false;
-        }
-
-        let applied = core.timeout(CLAIM_TIMEOUT, self.apply_committed()).await;
-        let is_provisional = core
-            .state
-            .view(|store| Ok(core.reservations(&[], store).is_provisional()));
-        applied.is_some() && matches!(is_provisional, Ok(false))
-    }
-
-    async fn apply_committed(&self) {
+    /// Offers the unapplied entries of this lane and of `others`, and waits until this lane has applied the result.
+    pub(super) async fn apply_committed(&self, others: &[LaneId]) {
         loop {
-            if let Some((index, _)) = self.clone().claim(Vec::new()).await {
+            if let Some((index, _)) = self.claim_with(Vec::new(), others).await {
                 let mut applied = self.core.replica.watch_applied_index();
                 return drop(applied.wait_for(|applied| *applied >= index).await);
             }
