@@ -88,12 +88,12 @@ impl Rules<'_> {
                 && remove_tender(&mut earlier, tender)
             {
                 posted_twice.push(number);
-                message = message.followed_by(
-                    exception::PostedTwice {
-                        amount: tender.amount(),
-                    }
-                    .note(),
-                );
+                let amount = tender.amount();
+                message = message.followed_by(if tender.card().is_some() && amount.is_negative() {
+                    exception::RefundPostedTwice { amount: -amount }.note()
+                } else {
+                    exception::PostedTwice { amount }.note()
+                });
             } else if tender
                 .card()
                 .is_some_and(|card| strays.contains(&card.approval.transaction))
