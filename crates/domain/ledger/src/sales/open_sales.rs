@@ -55,6 +55,9 @@ struct HandoverRecord {
     /// The number of lines that moved with the sale.
     lines: usize,
     counted_minor: i64,
+    /// The part of `counted_minor` that is a deferred refund. The new lane sees to it, so the old one may lack it.
+    #[serde(default)]
+    deferred_minor: i64,
     /// The tenders that moved with the sale.
     tenders: Vec<Tender>,
     /// Whether the new lane is still waiting for a response from the card terminal.
@@ -455,6 +458,7 @@ impl Rules<'_> {
             to,
             lines: cart.lines.len(),
             counted_minor: paid_minor(&cart.tenders),
+            deferred_minor: 0,
             tenders: cart.tenders.clone(),
             awaits_card: from.has_card,
             inherited: None,
@@ -497,8 +501,12 @@ impl Rules<'_> {
             if std::mem::take(&mut record.awaits_card) {
                 record.counted_minor = record.counted_minor.saturating_add(minor);
 
-                if let Some(CardResponse::Approved { approval }) = response {
-                    record.inherited = Some(approval.transaction.clone());
+                match response {
+                    Some(CardResponse::Approved { approval }) => {
+                        record.inherited = Some(approval.transaction.clone())
+                    }
+                    None => record.deferred_minor = minor,
+                    Some(_) => {}
                 }
             }
         })
@@ -592,7 +600,8 @@ impl Rules<'_> {
 
             let paid = Money::from_minor(paid_minor(&old_tenders), currency);
             let counted = Money::from_minor(record.counted_minor, currency);
-            if paid != counted {
+            let before_refund_minor = record.counted_minor.saturating_sub(record.deferred_minor);
+            if paid != counted && paid.minor() != before_refund_minor {
                 let differs = exception::PaymentsDiffer {
                     from: record.from.number,
                     to: record.to,

@@ -628,7 +628,8 @@ fn a_second_receipt_is_reported_even_if_the_first_is_sealed() {
 
 #[test]
 fn a_tip_that_is_reversed_during_a_takeover_is_no_difference() {
-    for is_deferred in [false, true] {
+    // A deferred reversal may not have happened by the time the old lane gives up.
+    for (is_deferred, kept) in [(false, ""), (true, ""), (true, "x")] {
         let mut sale = Sale::from_steps("b takes:x?");
         let operation = CardOperation::Reverse {
             amount: usd(600),
@@ -650,7 +651,7 @@ fn a_tip_that_is_reversed_during_a_takeover_is_no_difference() {
                 card_responded(&request, approved("x"), false)
             },
         );
-        sale.step("a gives up");
+        sale.step(&format!("a gives up:{kept}"));
 
         assert!(!open_kinds(&sale.store).contains(&ExceptionKind::PaymentsDiffer));
     }
