@@ -22,6 +22,13 @@ impl Receipt {
             .as_ref()
             .is_some_and(|voids| voids.duplicate_of.is_some())
     }
+
+    /// Whether this is a void, or has returns other than bottles. Such a receipt cannot be voided.
+    pub fn is_void_or_return(&self) -> bool {
+        let mut lines = self.lines.iter();
+        self.detail.voids.is_some()
+            || lines.any(|line| line.detail.returned.is_some() && !line.is_bottle_return())
+    }
 }
 
 /// The details of a void, including the receipt being voided.

@@ -73,9 +73,13 @@ impl Rules<'_> {
             first: &first,
             second: &second.id,
             total: second.totals.total,
-            lane: self.lane_number(lane)?,
         };
-        let mut message = twice.note();
+        let mut message = twice.note().followed_by(if second.is_void_or_return() {
+            exception::DUPLICATE_STANDS.note()
+        } else {
+            let lane = self.lane_number(lane)?;
+            exception::DuplicateToVoid { lane }.note()
+        });
 
         // The customer must not also get credit for a charge that is being reversed.
         let strays = store.reported_strays(second.cart)?;
@@ -99,6 +103,9 @@ impl Rules<'_> {
                 .is_some_and(|card| strays.contains(&card.approval.transaction))
             {
                 posted_twice.push(number);
+            } else if tender.amount().is_negative() {
+                let amount = -tender.amount();
+                message = message.followed_by(exception::PaidOutAgain { amount }.note());
             }
         }
 

@@ -17,6 +17,7 @@ use crate::fixtures::{
     gift_card_tender, lane, receipt, register_fact, usd,
 };
 use crate::offline::approval;
+use crate::returns::return_receipt;
 use crate::samples::{completed, full_cart};
 
 /// A sale that starts on lane `a`.
@@ -681,5 +682,39 @@ fn a_deferred_refund_is_owed_until_someone_else_may_have_made_it() {
             sale.store.settle('c', 1);
         }
         assert!(!is_owed(&sale));
+    }
+}
+
+fn messages(sale: &Sale) -> String {
+    let open = open_exceptions(&sale.store).into_iter();
+    Vec::from_iter(open.map(|it| it.message.to_string())).join("\n")
+}
+
+#[test]
+fn a_return_that_two_lanes_completed_says_whether_it_was_paid_twice() {
+    let cases = [
+        ("x", "was made only once", "paid out"),
+        ("y", "also paid out 5.00", "only once"),
+        ("$", "also paid out 5.00", "only once"),
+    ];
+    for (second, said, unsaid) in cases {
+        let mut sale = Sale::from_steps("b takes");
+        for (lane, paid) in ["x", second].into_iter().enumerate() {
+            let mut refund = paid_receipt(cart(0, "").id, paid);
+            refund.id = format!("{}-1", lane + 1).as_str().into();
+            refund.tenders[0] = refund.tenders[0].clone().negated();
+            refund.lines[0].detail.returned = return_receipt("3-1", 1000, true).lines[0]
+                .detail
+                .returned
+                .take();
+            sale.write(lane, completed(refund));
+        }
+
+        let text = messages(&sale);
+        assert!(text.contains("Both count") && text.contains(said), "{text}");
+        assert!(
+            !text.contains("will void") && !text.contains(unsaid),
+            "{text}"
+        );
     }
 }

@@ -204,11 +204,10 @@ pub(crate) fn check_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Contex
 
 fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
     let receipt = &sold.receipt;
-    let is_return = |line: &Line| line.detail.returned.is_some() && !line.is_bottle_return();
 
     if sold.is_from_other_store {
         Some(Reason::FromOtherStore)
-    } else if receipt.detail.voids.is_some() || receipt.lines.iter().any(is_return) {
+    } else if receipt.is_void_or_return() {
         Some(Reason::ContainsReturns)
     } else if receipt.day != *day {
         Some(Reason::DifferentDay(receipt.day.to_string()))
