@@ -1002,6 +1002,7 @@ exception-paid-out-again = Auch der zweite hat { $amount } ausgezahlt. Diesen Be
 exception-duplicate-voided = Erledigt: mit Bon { $receipt } storniert.
 exception-credited = Auf der Gutschrift { $number } stehen { $amount }, die dem Kunden gehören. Dafür sorgen, dass er sie bekommt.
 exception-finished-and-voided = Eine Kasse hat einen Verkauf als Bon { $receipt } abgeschlossen, und eine andere, die ihn übernommen hatte, hat ihn storniert. Der Bon zählt. Ist der Kunde ohne die Ware gegangen, den Bon stornieren oder zurücknehmen, um ihm das Geld zu erstatten. Andernfalls prüfen, dass er nichts erstattet bekam.
+exception-handed-back = Die andere Kasse hat { $amount } zurückgegeben, die Bon { $receipt } als bezahlt zählt. Den Kunden bitten, das erneut zu zahlen, oder die Buchhaltung korrigieren: für diesen Bon „Betrag erstatten“ wählen, bar oder mit dem eigenständigen Terminal, ohne etwas auszuzahlen.
 exception-card-shared = Der Verkauf wurde übernommen, und jede der beiden Kassen kann das gezählt haben. Steht es auf keinem Bon, korrigieren Sie es am Terminal.
 exception-at-stake = Es geht um { $amount }.
 exception-line-sold-for = Die Position wurde für { $amount } verkauft.

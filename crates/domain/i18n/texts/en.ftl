@@ -1033,6 +1033,7 @@ exception-paid-out-again = The second one also paid out { $amount }. Ask the cus
 exception-duplicate-voided = Done: it was voided by receipt { $receipt }.
 exception-credited = Store credit { $number } has { $amount } that belongs to the customer. Make sure they get it.
 exception-finished-and-voided = One register completed a sale as receipt { $receipt }, and another one, which had taken it over, voided it. The receipt stands. If the customer left without the items, void or return the receipt to refund them. Otherwise, check that they got no refund.
+exception-handed-back = The other register has handed back { $amount } that receipt { $receipt } counts as paid. Ask the customer to pay that again, or correct the books: use Refund an amount on that receipt, with cash or the standalone terminal, without paying anything out.
 exception-card-shared = The sale was taken over, and either register may have recorded this. If no receipt shows it, correct it at the terminal.
 exception-at-stake = The amount at stake is { $amount }.
 exception-line-sold-for = The line was sold for { $amount }.

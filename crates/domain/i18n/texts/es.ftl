@@ -1002,6 +1002,7 @@ exception-paid-out-again = El segundo también pagó { $amount } al cliente. Pí
 exception-duplicate-voided = Hecho: el ticket { $receipt } lo ha anulado.
 exception-credited = La nota de abono { $number } tiene { $amount } que son del cliente. Asegúrese de que la reciba.
 exception-finished-and-voided = Una caja terminó una venta con el ticket { $receipt }, y otra, que la había retomado, la anuló. El ticket cuenta. Si el cliente se fue sin la mercancía, anule o devuelva el ticket para reembolsarle. Si no, compruebe que no recibió ningún reembolso.
+exception-handed-back = La otra caja ha devuelto { $amount } que el ticket { $receipt } cuenta como pagados. Pida al cliente que los pague de nuevo, o corrija la contabilidad: use Reembolsar un importe con ese ticket, en efectivo o con el datáfono independiente, sin pagar nada.
 exception-card-shared = La venta se retomó en otra caja, y cualquiera de las dos pudo contar esta operación. Si no figura en ningún ticket, corríjala en el terminal.
 exception-at-stake = El importe en juego es de { $amount }.
 exception-line-sold-for = La línea se vendió por { $amount }.

@@ -1002,6 +1002,7 @@ exception-paid-out-again = Le second a aussi versé { $amount }. Demandez au cli
 exception-duplicate-voided = C'est fait : le ticket { $receipt } l'a annulé.
 exception-credited = L'avoir { $number } porte { $amount } qui reviennent au client. Veillez à ce qu'il le reçoive.
 exception-finished-and-voided = Une caisse a terminé une vente avec le ticket { $receipt }, et une autre, qui l’avait reprise, l’a annulée. Le ticket compte. Si le client est parti sans la marchandise, annulez le ticket ou faites un retour pour le rembourser. Sinon, vérifiez qu’il n’a pas été remboursé.
+exception-handed-back = L’autre caisse a rendu { $amount } que le ticket { $receipt } compte comme payés. Demandez au client de les repayer, ou corrigez les comptes : utilisez Rembourser un montant sur ce ticket, en espèces ou au terminal autonome, sans rien verser.
 exception-card-shared = La vente a été reprise, et chacune des deux caisses a pu compter cette opération. Si elle ne figure sur aucun ticket, corrigez-la sur le terminal.
 exception-at-stake = Le montant en jeu est de { $amount }.
 exception-line-sold-for = La ligne a été vendue { $amount }.

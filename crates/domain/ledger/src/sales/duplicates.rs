@@ -5,7 +5,8 @@
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use model::{CardPayment, DuplicateReceipt, LaneId, Receipt, StrayCharge, Tender};
+use model::{CardPayment, DuplicateReceipt, LaneId, Receipt, StrayCharge, Tender, TenderLocation};
+use money::Money;
 
 use crate::history::reviews::Culprit;
 use crate::log::apply::Rules;
@@ -45,6 +46,16 @@ fn is_same_tender(one: &Tender, other: &Tender) -> bool {
         (Some(one), Some(other)) => one.approval.transaction == other.approval.transaction,
         _ => one == other,
     }
+}
+
+/// Returns how much of `tenders` has left the customer's hands, in minor units. A balance is spent only by a receipt.
+pub(crate) fn handed_over_minor(tenders: &[Tender]) -> i64 {
+    let moved = tenders
+        .iter()
+        .filter(|it| it.kind().properties().location != TenderLocation::Ledger);
+    moved
+        .map(|it| it.amount().minor())
+        .fold(0, i64::saturating_add)
 }
 
 /// Removes a tender from a list and returns whether it was present.
@@ -88,9 +99,8 @@ impl Rules<'_> {
         for (number, tender) in (1..).zip(&second.tenders) {
             // Card tenders need not be in `inherited`, because the terminal may have responded after the
             // takeover.
-            if (tender.card().is_some() || remove_tender(&mut inherited, tender))
-                && remove_tender(&mut earlier, tender)
-            {
+            let is_inherited = remove_tender(&mut inherited, tender);
+            if (tender.card().is_some() || is_inherited) && remove_tender(&mut earlier, tender) {
                 posted_twice.push(number);
                 let amount = tender.amount();
                 message = message.followed_by(if tender.card().is_some() && amount.is_negative() {
@@ -98,15 +108,25 @@ impl Rules<'_> {
                 } else {
                     exception::PostedTwice { amount }.note()
                 });
-            } else if tender
-                .card()
-                .is_some_and(|card| strays.contains(&card.approval.transaction))
+            } else if is_inherited
+                || tender
+                    .card()
+                    .is_some_and(|card| strays.contains(&card.approval.transaction))
             {
+                // The other lane has handed it back, or it is being reversed.
                 posted_twice.push(number);
             } else if tender.amount().is_negative() {
                 let amount = -tender.amount();
                 message = message.followed_by(exception::PaidOutAgain { amount }.note());
             }
+        }
+
+        // The second lane has handed back the payments that moved with the sale and are only on the first receipt.
+        inherited.retain(|tender| remove_tender(&mut earlier, tender));
+        let amount = Money::from_minor(handed_over_minor(&inherited), second.change.currency());
+        if amount.minor() > 0 {
+            let receipt = &first;
+            message = message.followed_by(exception::HandedBack { amount, receipt }.note());
         }
 
         let mut waiting = store.pending_duplicates(lane)?;

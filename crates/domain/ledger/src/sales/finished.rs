@@ -12,7 +12,7 @@ use crate::{Result, StoreView, Table};
 #[derive(PartialEq, Serialize, Deserialize)]
 pub(crate) enum FinishedRecord {
     Receipt(ReceiptId),
-    /// The sale was voided. This is recorded only for a sale that was taken over.
+    /// The sale was voided. This is recorded only for a sale that was taken over, or that had a payment.
     Voided,
 }
 
@@ -58,6 +58,11 @@ impl StoreView<'_> {
 impl Rules<'_> {
     pub fn put_finished_sale(&mut self, cart: CartId, record: FinishedRecord) -> Result<()> {
         self.put_row(Table::Finished, key(cart), &FinishedRow::One(record))
+    }
+
+    /// Removes a record that has not been packed.
+    pub fn forget_finished_sale(&mut self, cart: CartId) -> Result<()> {
+        self.remove_row(Table::Finished, key(cart))
     }
 
     /// Joins a sealed sale to the run before it, or starts a new run.

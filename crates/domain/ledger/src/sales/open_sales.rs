@@ -15,6 +15,7 @@ use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::Review;
 use crate::log::apply::Rules;
 use crate::sales::abandoned_cards::{request_note, transaction_note};
+use crate::sales::duplicates::handed_over_minor;
 use crate::sales::finished::FinishedRecord;
 use crate::state::store::encode;
 use crate::{Entry, ExceptionKind, Holder, LaneRecord, Result, Seq, StoreView, Table};
@@ -139,6 +140,25 @@ impl StoreView<'_> {
     /// Returns the number of the lane that took over a sale. `handover` is the takeover id.
     pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>> {
         Ok(self.handover(handover)?.map(|record| record.to))
+    }
+
+    fn was_taken_over(&self, cart: CartId) -> Result<bool> {
+        Ok(self.handover(&cart.takeover_id(0))?.is_some())
+    }
+
+    /// Returns whether any money may have been taken for an open sale.
+    fn may_have_been_paid(&self, open: &OpenSaleRecord) -> Result<bool> {
+        for global in open.entries() {
+            if let Some(
+                Event::Cart(CartEvent::Tendered { .. })
+                | Event::Card(_)
+                | Event::Sale(SaleEvent::Resumed { .. }),
+            ) = self.event(global)?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the number of lines that a sale had when it was taken over.
@@ -343,14 +363,14 @@ impl Rules<'_> {
                 })?;
                 open = None;
             }
-            Event::Sale(SaleEvent::CartVoided { cart, .. }) => {
-                match open.take().filter(|open| open.is_taken_over) {
-                    Some(old) => self.reconcile_payments(entry, &old.handover, |record| {
+            Event::Sale(SaleEvent::CartVoided { cart, .. }) => match open.take() {
+                Some(old) if old.is_taken_over => {
+                    self.reconcile_payments(entry, &old.handover, |record| {
                         record.old_tenders = Some(Vec::new())
-                    })?,
-                    None => self.record_voided_sale(entry, *cart)?,
+                    })?
                 }
-            }
+                old => self.record_voided_sale(entry, *cart, old.as_ref())?,
+            },
             Event::Sale(SaleEvent::Suspended { .. }) => open = None,
             _ if self.view().closes_cart(open.as_ref(), event)? => open = None,
             _ => {}
@@ -452,6 +472,10 @@ impl Rules<'_> {
             })?;
         }
 
+        let store = self.view();
+        let was_voided = !store.was_taken_over(cart.id)?
+            && store.finished_sale(cart.id)? == Some(FinishedRecord::Voided);
+
         let record = HandoverRecord {
             cart: cart.id,
             from: from.clone(),
@@ -466,7 +490,14 @@ impl Rules<'_> {
             is_unclear: false,
             old_tenders: None,
         };
-        self.put_row(Table::Handover, name, &record)
+        self.put_row(Table::Handover, name, &record)?;
+
+        // The result is the same as if the old lane's void had come second.
+        if was_voided {
+            self.forget_finished_sale(cart.id)?;
+            self.reconcile_payments(entry, name, |record| record.old_tenders = Some(Vec::new()))?;
+        }
+        Ok(())
     }
 
     /// Records the outcome of a card request that moved with a sale. `response` is `None` if the request was
@@ -615,23 +646,58 @@ impl Rules<'_> {
         self.put_row(Table::Handover, name, &record)
     }
 
-    /// Records that a sale was voided after a takeover. The old lane may have completed it.
-    fn record_voided_sale(&mut self, entry: &Entry, cart: CartId) -> Result<()> {
-        if self.view().handover(&cart.takeover_id(0))?.is_none() {
+    /// Records that a sale was voided. Another lane may have completed it, or may yet take over a stale copy with its
+    /// payments.
+    fn record_voided_sale(
+        &mut self,
+        entry: &Entry,
+        cart: CartId,
+        open: Option<&OpenSaleRecord>,
+    ) -> Result<()> {
+        let store = self.view();
+        if !store.was_taken_over(cart)? {
+            if let Some(open) = open
+                && store.may_have_been_paid(open)?
+                && store.finished_sale(cart)?.is_none()
+            {
+                self.put_finished_sale(cart, FinishedRecord::Voided)?;
+            }
             return Ok(());
         }
 
         match self.view().finished_sale(cart)? {
             Some(FinishedRecord::Receipt(receipt)) => {
-                self.report_finished_and_voided(entry, &receipt)
+                self.report_finished_and_voided(entry, cart, &receipt)
             }
             _ => self.put_finished_sale(cart, FinishedRecord::Voided),
         }
     }
 
-    fn report_finished_and_voided(&mut self, entry: &Entry, receipt: &str) -> Result<()> {
-        let message = exception::FinishedAndVoided { receipt };
-        self.raise_for_entry(ExceptionKind::PaymentsDiffer, entry, message.note())
+    fn report_finished_and_voided(
+        &mut self,
+        entry: &Entry,
+        cart: CartId,
+        receipt: &str,
+    ) -> Result<()> {
+        let store = self.view();
+        let mut message = exception::FinishedAndVoided { receipt }.note();
+
+        // A sale can be voided only once the payments that moved with it have been handed back.
+        let mut minor = 0;
+        let mut turn = 0;
+        while let Some(record) = store.handover(&cart.takeover_id(turn))? {
+            let since_minor = record
+                .counted_minor
+                .saturating_sub(paid_minor(&record.tenders));
+            minor = handed_over_minor(&record.tenders).saturating_add(since_minor.max(0));
+            turn += 1;
+        }
+        if minor > 0 {
+            let amount = Money::from_minor(minor, store.settings().currency);
+            message = message.followed_by(exception::HandedBack { amount, receipt }.note());
+        }
+
+        self.raise_for_entry(ExceptionKind::PaymentsDiffer, entry, message)
     }
 
     /// Records a sale's receipt. If the sale gets two receipts, the first is valid and the lane that issued
@@ -659,8 +725,10 @@ impl Rules<'_> {
                     None => Ok(()),
                 }
             }
-            Some(FinishedRecord::Voided) => self.report_finished_and_voided(entry, &receipt.id),
-            None => {
+            Some(FinishedRecord::Voided) if self.view().was_taken_over(receipt.cart)? => {
+                self.report_finished_and_voided(entry, receipt.cart, &receipt.id)
+            }
+            Some(FinishedRecord::Voided) | None => {
                 self.put_finished_sale(receipt.cart, FinishedRecord::Receipt(receipt.id.clone()))
             }
         }

@@ -173,8 +173,9 @@ impl Sale {
             "b hears of" | "b hears that r is reversed" => (1, responded(approved(paid))),
             "b hears of none" | "b hears that r stands" => (1, responded(declined())),
             "b leaves it" => (1, deferred(request)),
-            "b voids" => (
-                1,
+            "a resumes" => (0, resumed("S1-1".to_owned(), cart(0, paid), None)),
+            "a voids" | "b voids" => (
+                usize::from(action.starts_with('b')),
                 Event::Sale(SaleEvent::CartVoided {
                     cart: cart(0, "").id,
                     reason: "left".to_owned(),
@@ -717,4 +718,35 @@ fn a_return_that_two_lanes_completed_says_whether_it_was_paid_twice() {
             "{text}"
         );
     }
+}
+
+/// Lane `b` takes over a stale copy of a sale with a payment of 5.00, and one of the lanes hands that back.
+#[test]
+fn a_payment_that_one_lane_hands_back_and_the_other_counts_is_reported_in_any_order() {
+    let handed_back = |receipt| format!("handed back 5.00 that receipt {receipt} counts");
+    let kept_nothing = "counted 5.00 as paid, but register 1 kept 0.00".to_owned();
+    let cases = [
+        ("a finishes:xy / b takes:x / b voids", handed_back("1-1")),
+        ("b takes:x / b voids / a finishes:xy", handed_back("1-1")),
+        ("a finishes:$y / b takes:$ / b voids", handed_back("1-1")),
+        (
+            "a finishes:xy / b takes:x / b finishes:z$",
+            handed_back("1-1"),
+        ),
+        (
+            "b takes:x / b finishes:xy / a finishes:z$",
+            handed_back("2-1"),
+        ),
+        ("b takes:x / a voids / b finishes:xy", kept_nothing.clone()),
+        ("a voids / b takes:x / b finishes:xy", kept_nothing),
+    ];
+    for (steps, said) in cases {
+        let text = messages(&Sale::from_steps(&format!("a resumes:x / {steps}")));
+        assert!(text.contains(&said), "{steps}: {text}");
+    }
+
+    // The void of a duplicate must not pay it back once more.
+    let sale = Sale::from_steps("b takes:x / b finishes:z$ / a finishes:xy");
+    let pending = sale.store.view().pending_duplicates(lane('a')).unwrap();
+    assert_eq!(pending.into_values().next().unwrap().posted_twice, [1]);
 }
