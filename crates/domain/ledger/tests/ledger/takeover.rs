@@ -14,10 +14,10 @@ use crate::common::{
 };
 use crate::fixtures::{
     DAY, Journal, TestStore, card_payment, card_refund, cart_id, completed_fact, fixed_time,
-    gift_card_tender, lane, receipt, register_fact, usd,
+    gift_card_tender, lane, line_total, receipt, register_fact, return_origin, usd,
 };
 use crate::offline::approval;
-use crate::returns::return_receipt;
+
 use crate::samples::{completed, full_cart};
 
 /// A sale that starts on lane `a`.
@@ -46,7 +46,7 @@ fn paid_receipt(cart: CartId, paid: &str) -> Receipt {
     Receipt {
         tenders: tenders(paid),
         change: usd(0),
-        ..receipt(cart, DAY, &[("milk", 1000, 500)])
+        ..receipt(cart, DAY, &[("milk", 1000, 500 * paid.len() as i64)])
     }
 }
 
@@ -701,13 +701,13 @@ fn a_return_that_two_lanes_completed_says_whether_it_was_paid_twice() {
     for (second, said, unsaid) in cases {
         let mut sale = Sale::from_steps("b takes");
         for (lane, paid) in ["x", second].into_iter().enumerate() {
-            let mut refund = paid_receipt(cart(0, "").id, paid);
+            let mut refund = Receipt {
+                tenders: vec![tenders(paid).remove(0).negated()],
+                change: usd(0),
+                ..receipt(cart(0, "").id, DAY, &[("milk", 1000, -500)])
+            };
             refund.id = format!("{}-1", lane + 1).as_str().into();
-            refund.tenders[0] = refund.tenders[0].clone().negated();
-            refund.lines[0].detail.returned = return_receipt("3-1", 1000, true).lines[0]
-                .detail
-                .returned
-                .take();
+            refund.lines[0].detail.returned = Some(return_origin("3-1", line_total(1, usd(-500))));
             sale.write(lane, completed(refund));
         }
 
