@@ -21,16 +21,16 @@ use crate::store::{SimProcess, Store};
 use crate::trace::{self, TraceDetail};
 
 const SALE_BUDGET: Work = Work {
-    statements: 1_735,
-    bytes_written: 830_000,
+    statements: 1_640,
+    bytes_written: 775_000,
     fsyncs: 49,
     lan_messages: 228,
-    hq_requests: 3,
+    hq_requests: 2,
     wakeups: 2_475,
 };
 /// A minute can contain three long polls, each of which head office records. The lanes write nothing.
 const IDLE_MINUTE_BUDGET: Work = Work {
-    statements: 1_615,
+    statements: 1_170,
     bytes_written: 25_000,
     fsyncs: 3,
     lan_messages: 3_000,
