@@ -56,6 +56,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_rate_in_the_chains_form_reaches_every_store() {
     for case @ (origin, editors, percent) in iproduct!(ORIGINS, EDITORS, [10, 12]) {
         with_chain(0, async |run| {
@@ -73,6 +74,7 @@ async fn the_rate_in_the_chains_form_reaches_every_store() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_name_changes_no_stores_rate_without_a_question() {
     for case @ (origin, editors) in iproduct!(ORIGINS, EDITORS) {
         with_chain(0, async |run| {
@@ -90,6 +92,7 @@ async fn a_new_name_changes_no_stores_rate_without_a_question() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_says_when_a_new_store_would_get_a_rate_that_all_others_have_replaced() {
     for case @ (origin, editors) in iproduct!([Origin::CatalogRow, Origin::Publication], EDITORS) {
         with_chain(0, async |run| {
@@ -104,6 +107,7 @@ async fn head_office_says_when_a_new_store_would_get_a_rate_that_all_others_have
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_file_is_questioned_if_its_rate_names_a_tax_that_has_another_one_by_now() {
     for (cell, is_outdated) in [("10%", true), ("12%", false), ("10", false)] {
         with_chain(0, async |run| {

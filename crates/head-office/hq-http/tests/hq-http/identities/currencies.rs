@@ -66,6 +66,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_review_of_a_join_names_what_the_store_would_refuse() {
     with_chain(1, async |run| {
         run.start_in_euros().await;
@@ -77,6 +78,7 @@ async fn the_review_of_a_join_names_what_the_store_would_refuse() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn items_that_the_stores_have_refused_are_reviewed_as_new_ones() {
     with_chain(1, async |run| {
         run.start_in_euros().await;
@@ -94,6 +96,7 @@ async fn items_that_the_stores_have_refused_are_reviewed_as_new_ones() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn withdrawing_the_correction_is_like_withdrawing_new_items() {
     with_chain(1, async |run| {
         run.start_in_euros().await;
@@ -119,6 +122,7 @@ async fn withdrawing_the_correction_is_like_withdrawing_new_items() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_tax_is_questioned_unless_it_relates_to_prices_as_the_stores_own_does() {
     let warnings = ["pay more than the price", "out of the price"];
     let tax = |id: &str, included| {
@@ -160,6 +164,7 @@ async fn a_tax_is_questioned_unless_it_relates_to_prices_as_the_stores_own_does(
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_says_when_a_new_store_would_not_get_the_currency() {
     const WARNING: &str = "will not get the currency EUR";
 

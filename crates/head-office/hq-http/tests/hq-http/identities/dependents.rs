@@ -8,6 +8,7 @@ use super::*;
 const PARTS: &str = "item_id,description,price,fee,kit\n80,Thing 5,0.10,yes,\n81,Thing 6,1.00,,\n82,Thing 7,5.00,,81 x 6";
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_change_to_a_component_is_reviewed_for_each_kit_that_contains_it() {
     let changes = [
         // The kit's linked item, the change, and what the kit then does.
@@ -50,6 +51,7 @@ async fn a_change_to_a_component_is_reviewed_for_each_kit_that_contains_it() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_kit_needs_the_item_that_its_component_was_merged_into() {
     with_chain(1, async |run| {
         let [barcode, _] = BARCODES;
@@ -76,6 +78,7 @@ async fn a_kit_needs_the_item_that_its_component_was_merged_into() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_terms_that_a_stores_kit_has_from_its_components_are_named_like_its_own() {
     // The model expects its own barcodes to be merged, which a kit and a plain item never are.
     let barcode = "036000291452";

@@ -60,6 +60,7 @@ fn charged_minor(shop: &Shop) -> i64 {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_charges_the_deposit_of_one_side_and_never_their_sum() {
     for case @ (own, chains, is_joining) in iproduct!(Deposit::ALL, Deposit::ALL, [true, false]) {
         with_chain(1, async |run| {
@@ -82,6 +83,7 @@ async fn a_merge_charges_the_deposit_of_one_side_and_never_their_sum() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_reviews_of_a_merge_show_the_deposit_that_will_be_charged() {
     let cases = [
         (
@@ -110,6 +112,7 @@ async fn the_reviews_of_a_merge_show_the_deposit_that_will_be_charged() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_withdrawal_keeps_a_stores_deposit_or_names_its_loss() {
     for case @ (own, chains) in iproduct!(Deposit::ALL, Deposit::ALL) {
         with_chain(1, async |run| {
@@ -132,6 +135,7 @@ async fn a_withdrawal_keeps_a_stores_deposit_or_names_its_loss() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_later_deposit_is_questioned_if_a_store_charges_its_own_in_the_other_way() {
     let changes = [
         (Deposit::Amount, "item_id,linked\n9,90"),

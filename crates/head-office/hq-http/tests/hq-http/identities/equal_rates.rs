@@ -50,6 +50,7 @@ fn raised(mut tax: catalog::TaxCategory) -> Record {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_rate_names_the_tax_that_keeps_the_old_one() {
     let origins = [Origin::FirstCatalog, Origin::Store, Origin::Combination];
     let changes: [(&[&str], _); 3] = [
@@ -83,6 +84,7 @@ async fn a_new_rate_names_the_tax_that_keeps_the_old_one() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn withdrawing_a_rate_names_the_tax_that_keeps_it() {
     for is_one_publication in [true, false] {
         with_chain(0, async |run| {

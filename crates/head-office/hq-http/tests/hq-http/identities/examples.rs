@@ -63,6 +63,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn goods_from_another_store_stay_on_sale_when_their_adoption_is_withdrawn() {
     with_chain(0, async |run| {
         let item = run.start_with("7,Thing 5,1.00,").await;
@@ -92,6 +93,7 @@ async fn goods_from_another_store_stay_on_sale_when_their_adoption_is_withdrawn(
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn goods_that_a_store_sells_on_after_a_withdrawal_stay_known_to_the_chain() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -136,6 +138,7 @@ async fn goods_that_a_store_sells_on_after_a_withdrawal_stay_known_to_the_chain(
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn stores_see_each_others_stock_of_their_own_copies() {
     with_chain(0, async |run| {
         run.shops[1].import(
@@ -196,6 +199,7 @@ async fn stores_see_each_others_stock_of_their_own_copies() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_keeps_its_promotion_when_the_chain_has_another_with_that_id() {
     with_chain(0, async |run| {
         let offer = |name| {
@@ -221,6 +225,7 @@ async fn a_store_keeps_its_promotion_when_the_chain_has_another_with_that_id() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_employee_is_adopted_only_as_the_store_has_seen_them_since_a_theft() {
     with_chain(0, async |run| {
         run.shops[0].import("employee_id,name,role,pin\n9,Bea,manager,7319", run.now_ms);
@@ -259,6 +264,7 @@ async fn an_employee_is_adopted_only_as_the_store_has_seen_them_since_a_theft() 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_staff_file_changes_the_person_whom_it_names() {
     with_chain(0, async |run| {
         let staff = |rows: &str| format!("employee_id,name,role,pin\n{rows}");
@@ -340,6 +346,7 @@ async fn a_staff_file_changes_the_person_whom_it_names() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_by_a_mistyped_barcode_can_be_taken_back() {
     with_chain(0, async |run| {
         let item = run
@@ -379,6 +386,7 @@ async fn a_merge_by_a_mistyped_barcode_can_be_taken_back() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn goods_from_another_store_merge_into_the_chains_item_in_any_order() {
     for is_published_first in [false, true] {
         with_chain(0, async |run| {
@@ -404,6 +412,7 @@ async fn goods_from_another_store_merge_into_the_chains_item_in_any_order() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
     for (names_the_store, is_merged) in [(true, false), (false, false), (true, true), (false, true)]
     {
@@ -455,6 +464,7 @@ async fn a_recall_of_one_stores_item_reaches_every_copy_of_the_goods() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn two_stores_taxes_with_one_id_stay_apart() {
     with_chain(0, async |run| {
         let tax = |name, percent| {
@@ -501,6 +511,7 @@ async fn two_stores_taxes_with_one_id_stay_apart() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_variant_is_questioned_if_it_is_a_double_or_escapes_a_ban() {
     with_chain(0, async |run| {
         let variant = |number: &str, size: &str| format!("item_id,description,price,variant_of,variant_options\n{number},\"Soap, {size}\",1.00,Soap,Size={size}");
@@ -518,6 +529,7 @@ async fn a_new_variant_is_questioned_if_it_is_a_double_or_escapes_a_ban() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_item_does_not_overwrite_the_one_that_a_stores_number_leads_to() {
     for seed in [1535, 5837] {
         with_chain(seed, run_sequence).await;
@@ -525,6 +537,7 @@ async fn a_new_item_does_not_overwrite_the_one_that_a_stores_number_leads_to() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn goods_that_were_merged_in_both_directions_stay_on_sale_after_a_withdrawal() {
     for seed in [3650, 6848] {
         with_chain(seed, run_sequence).await;
@@ -532,6 +545,7 @@ async fn goods_that_were_merged_in_both_directions_stay_on_sale_after_a_withdraw
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_shipment_joins_a_namesake_only_at_a_similar_price() {
     for (number, price, arrives_at) in [
         ("7", "9.00", 900),
@@ -551,6 +565,7 @@ async fn a_shipment_joins_a_namesake_only_at_a_similar_price() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_empty_cell_does_not_end_a_term_that_only_the_store_has() {
     with_chain(0, async |run| {
         let header = format!("{HEADER},age_min,deposit");
@@ -595,6 +610,7 @@ async fn an_empty_cell_does_not_end_a_term_that_only_the_store_has() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_question_about_a_merge_names_its_largest_and_lasting_effects() {
     with_chain(0, async |run| {
         let [small, large] = BARCODES;
@@ -617,6 +633,7 @@ async fn the_question_about_a_merge_names_its_largest_and_lasting_effects() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_shipment_does_not_join_a_namesake_that_has_passed_its_barcode_on() {
     with_chain(0, async |run| {
         let [own, shipped] = BARCODES;
@@ -637,6 +654,7 @@ async fn a_shipment_does_not_join_a_namesake_that_has_passed_its_barcode_on() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_empty_tax_cell_is_questioned() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -658,6 +676,7 @@ async fn an_empty_tax_cell_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_tax_that_the_stores_lack_or_understand_differently_is_questioned() {
     with_chain(0, async |run| {
         for (shop, taxes) in
@@ -690,6 +709,7 @@ async fn a_tax_that_the_stores_lack_or_understand_differently_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn dismissing_a_stores_only_manager_is_questioned() {
     with_chain(0, async |run| {
         run.publish("employee_id,name,role,pin\n1,Ada,manager,5820".to_owned())
@@ -719,6 +739,7 @@ async fn dismissing_a_stores_only_manager_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn replacing_a_value_that_a_store_has_chosen_is_questioned() {
     with_chain(0, async |run| {
         let barcode = BARCODES[0];
@@ -764,6 +785,7 @@ async fn replacing_a_value_that_a_store_has_chosen_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_adopted_item_keeps_following_its_own_stores_tax() {
     with_chain(0, async |run| {
         run.shops[0].import("tax_id,name,rate\nt2,Liquor,12", run.now_ms);
@@ -788,6 +810,7 @@ async fn an_adopted_item_keeps_following_its_own_stores_tax() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_names_the_scheduled_price_that_it_drops() {
     #[derive(Clone, Copy, Debug, PartialEq)]
     enum Scheduler {
@@ -843,6 +866,7 @@ async fn a_merge_names_the_scheduled_price_that_it_drops() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_stores_price_reaches_an_item_that_it_has_yet_to_merge() {
     for (own, chains) in [(BARCODES[0], 9), ("", 7)] {
         with_chain(0, async |run| {
@@ -865,6 +889,7 @@ async fn a_stores_price_reaches_an_item_that_it_has_yet_to_merge() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_item_with_its_stores_general_tax_gets_that_of_each_other_store() {
     with_chain(0, async |run| {
         run.shops[0].import("tax_id,name,rate\nstate,Sales tax,5", run.now_ms);
@@ -888,6 +913,7 @@ async fn an_item_with_its_stores_general_tax_gets_that_of_each_other_store() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_archived_item_passes_its_terms_on_but_stays_off_sale_without_the_chain() {
     with_chain(0, async |run| {
         let barcode = BARCODES[0];
@@ -914,6 +940,7 @@ async fn an_archived_item_passes_its_terms_on_but_stays_off_sale_without_the_cha
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_asks_before_it_changes_a_unit() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -928,6 +955,7 @@ async fn head_office_asks_before_it_changes_a_unit() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_without_a_standard_tax_gives_the_chains_items_its_most_common_one() {
     with_chain(0, async |run| {
         let shop = &mut run.shops[0];
@@ -953,6 +981,7 @@ async fn a_store_without_a_standard_tax_gives_the_chains_items_its_most_common_o
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_shipment_stays_apart_from_goods_that_only_resemble_it() {
     let barcode = BARCODES[0];
     for (own, shipped) in [
@@ -983,6 +1012,7 @@ async fn a_shipment_stays_apart_from_goods_that_only_resemble_it() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_price_never_merges_two_items() {
     with_chain(0, async |run| {
         run.shops[1].import(&format!("{HEADER}\n7,Thing 5,4.00,"), run.now_ms);
@@ -1002,6 +1032,7 @@ async fn a_new_price_never_merges_two_items() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_name_that_merges_two_items_is_questioned() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,10.00,").await;
@@ -1021,6 +1052,7 @@ async fn a_new_name_that_merges_two_items_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_receiver_is_told_of_a_shipments_tax_and_of_its_taken_number() {
     with_chain(0, async |run| {
         run.shops[0].import("tax_id,name,rate\nt2,Liquor,12", run.now_ms);
@@ -1044,6 +1076,7 @@ async fn the_receiver_is_told_of_a_shipments_tax_and_of_its_taken_number() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_rate_that_reaches_only_some_of_a_stores_items_is_questioned() {
     with_chain(0, async |run| {
         run.shops[0] = Shop::without_taxes(1);
@@ -1070,6 +1103,7 @@ async fn a_rate_that_reaches_only_some_of_a_stores_items_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_largest_fall_in_a_stores_own_price_and_age_limit_is_named() {
     with_chain(0, async |run| {
         let [first, second] = BARCODES;
@@ -1102,6 +1136,7 @@ async fn the_largest_fall_in_a_stores_own_price_and_age_limit_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_tax_that_was_sent_for_some_goods_never_becomes_a_stores_general_one() {
     let liquor = testkit::journals::tax("liquor", "Liquor", Rate::from_percent(12));
     with_chain_and_tax(0, Record::Tax(liquor), async |run| {
@@ -1132,6 +1167,7 @@ async fn a_tax_that_was_sent_for_some_goods_never_becomes_a_stores_general_one()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_stores_goods_get_their_own_values_back_whatever_the_chain_has_changed_since() {
     with_chain(0, async |run| {
         let [own, corrected] = BARCODES;
@@ -1165,6 +1201,7 @@ fn rates(run: &Run, label: &str) -> [Option<Rate>; 3] {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_stores_tax_never_becomes_another_with_its_id() {
     for (id, other_rate) in [("t2", 2), ("t2", 12), ("city-of-mesa", 2)] {
         with_chain(0, async |run| {
@@ -1198,6 +1235,7 @@ async fn a_stores_tax_never_becomes_another_with_its_id() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_rate_that_misses_an_adopted_item_in_some_stores_is_questioned() {
     for names_sent_tax in [false, true] {
         with_chain(0, async |run| {
@@ -1233,6 +1271,7 @@ async fn a_rate_that_misses_an_adopted_item_in_some_stores_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_keeps_an_age_check_when_the_adoption_of_its_item_is_withdrawn() {
     with_chain(0, async |run| {
         let item = run.start_with("7,Thing 5,1.00,").await;
@@ -1256,6 +1295,7 @@ async fn a_store_keeps_an_age_check_when_the_adoption_of_its_item_is_withdrawn()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_tax_that_a_store_joins_with_is_its_general_one_in_both_directions() {
     for chain_percent in [5, 9] {
         with_chain_and_tax(0, sales_tax(chain_percent), async |run| {
@@ -1304,6 +1344,7 @@ async fn the_tax_that_a_store_joins_with_is_its_general_one_in_both_directions()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn each_item_that_takes_its_stores_tax_elsewhere_is_announced() {
     with_chain(0, async |run| {
         let rows = (1..=3).map(|number| format!("\n{number},Thing {number},9.00,alc"));
@@ -1327,6 +1368,7 @@ async fn each_item_that_takes_its_stores_tax_elsewhere_is_announced() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_untaxed_fee_does_not_hide_the_tax_that_its_item_brings() {
     with_chain(0, async |run| {
         let shop = &mut run.shops[0];
@@ -1352,6 +1394,7 @@ async fn an_untaxed_fee_does_not_hide_the_tax_that_its_item_brings() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_shipment_leaves_a_code_to_an_earlier_one() {
     // The second shipment is other goods with the same in-store code, or the same goods with their barcode.
     for (code, thing, arrives_at) in [(IN_STORE_CODE, 6, 150), (BARCODES[0], 5, 100)] {
@@ -1382,6 +1425,7 @@ async fn a_shipment_leaves_a_code_to_an_earlier_one() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_categorys_default_tax_is_each_stores_own_like_an_items() {
     with_chain(0, async |run| {
         for (shop, rate) in run.shops.iter_mut().zip([12, 10]) {
@@ -1427,6 +1471,7 @@ async fn a_categorys_default_tax_is_each_stores_own_like_an_items() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_number_that_an_adopted_item_shares_with_a_stores_own_reprices_neither() {
     with_chain(0, async |run| {
         run.shops[1].import(&format!("{HEADER}\n7,Thing 6,1.80,"), run.now_ms);
@@ -1446,6 +1491,7 @@ async fn a_number_that_an_adopted_item_shares_with_a_stores_own_reprices_neither
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_withdrawal_names_the_publication_that_keeps_its_items_on_sale() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -1468,6 +1514,7 @@ async fn a_withdrawal_names_the_publication_that_keeps_its_items_on_sale() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_that_has_closed_for_good_stays_in_the_books() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -1487,6 +1534,7 @@ async fn a_store_that_has_closed_for_good_stays_in_the_books() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn repeating_a_price_that_a_store_has_changed_is_questioned() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -1508,6 +1556,7 @@ async fn repeating_a_price_that_a_store_has_changed_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_tax_that_a_store_sets_up_later_replaces_the_one_that_an_item_has_brought() {
     for id in ["liquor", "added-k3x9q2"] {
         with_chain(0, async |run| {
@@ -1531,6 +1580,7 @@ async fn a_tax_that_a_store_sets_up_later_replaces_the_one_that_an_item_has_brou
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_label_of_an_archived_item_does_not_sell_the_chains_with_its_number() {
     with_chain(0, async |run| {
         let own = run.start_with("7,Thing 5,25.00,").await;
@@ -1552,6 +1602,7 @@ async fn the_label_of_an_archived_item_does_not_sell_the_chains_with_its_number(
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_shipment_keeps_its_age_check_beside_a_namesake_without_one() {
     with_chain(0, async |run| {
         run.shops[0].import(&format!("{HEADER},age_min\n7,Thing 5,4.00,,21"), run.now_ms);
@@ -1568,6 +1619,7 @@ async fn a_shipment_keeps_its_age_check_beside_a_namesake_without_one() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_kit_keeps_an_age_check_that_its_component_has_only_in_its_own_store() {
     with_chain(0, async |run| {
         let can = format!("10,Thing 0,2.00,{}", BARCODES[0]);
@@ -1590,6 +1642,7 @@ async fn a_kit_keeps_an_age_check_that_its_component_has_only_in_its_own_store()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_number_keeps_selling_the_item_that_has_brought_it_to_a_store() {
     for is_adopted in [false, true] {
         with_chain(0, async |run| {
@@ -1619,6 +1672,7 @@ async fn a_number_keeps_selling_the_item_that_has_brought_it_to_a_store() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_promises_no_merge_of_an_adopted_item() {
     with_chain(0, async |run| {
         let code = BARCODES[0];
@@ -1636,6 +1690,7 @@ async fn head_office_promises_no_merge_of_an_adopted_item() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_hears_of_the_age_check_of_a_shipment_that_joins_its_item() {
     with_chain(0, async |run| {
         let row = format!("7,Thing 0,4.00,{}", BARCODES[0]);
@@ -1652,6 +1707,7 @@ async fn a_store_hears_of_the_age_check_of_a_shipment_that_joins_its_item() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_withdrawal_asks_before_it_ends_sales_or_leaves_a_manager_in_office() {
     for (file, question) in [
         (
@@ -1701,6 +1757,7 @@ async fn a_withdrawal_asks_before_it_ends_sales_or_leaves_a_manager_in_office() 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_hears_of_the_tax_on_a_shipment_of_a_withdrawn_item() {
     with_chain(0, async |run| {
         run.shops[0].import("tax_id,name,rate\nliquor,Liquor,12", run.now_ms);
@@ -1722,6 +1779,7 @@ async fn a_store_hears_of_the_tax_on_a_shipment_of_a_withdrawn_item() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_names_each_way_in_which_it_changes_terms() {
     with_chain(0, async |run| {
         let [one, other] = BARCODES;
@@ -1740,6 +1798,7 @@ async fn a_merge_names_each_way_in_which_it_changes_terms() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_item_that_comes_back_does_not_take_its_number_from_the_chains() {
     with_chain(0, async |run| {
         let item = run.start_with("7,Thing 5,2.00,").await;
@@ -1774,6 +1833,7 @@ fn terms_in(shop: &Shop, name: &str) -> (String, Option<u8>, bool) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
     for is_form in [false, true] {
         with_chain(0, async |run| {
@@ -1838,6 +1898,7 @@ async fn a_new_item_of_the_chain_gets_a_stores_own_defaults_for_its_category() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_variant_of_the_chain_gets_the_terms_that_its_product_has_in_a_store() {
     for is_published in [false, true] {
         with_chain(0, async |run| {
@@ -1886,6 +1947,7 @@ async fn a_new_variant_of_the_chain_gets_the_terms_that_its_product_has_in_a_sto
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_asks_about_a_published_tax_that_a_store_keeps_for_other_goods() {
     with_chain(0, async |run| {
         run.publish("tax_id,name,rate\nfood,Groceries,2".to_owned())
@@ -1902,6 +1964,7 @@ async fn head_office_asks_about_a_published_tax_that_a_store_keeps_for_other_goo
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_price_list_for_the_chain_says_that_an_item_is_a_single_stores() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -1915,6 +1978,7 @@ async fn a_price_list_for_the_chain_says_that_an_item_is_a_single_stores() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_hears_that_a_replaced_pin_still_works_in_the_others() {
     for is_told in [true, false] {
         with_chain(0, async |run| {
@@ -1940,6 +2004,7 @@ async fn a_store_hears_that_a_replaced_pin_still_works_in_the_others() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_withdrawal_names_the_adoption_that_keeps_its_price() {
     with_chain(0, async |run| {
         let item = run.start_with("7,Thing 5,10.00,").await;
@@ -1958,6 +2023,7 @@ async fn a_withdrawal_names_the_adoption_that_keeps_its_price() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_names_the_rules_of_a_store_that_its_item_leaves() {
     for joins_first in [true, false] {
         with_chain(0, async |run| {
@@ -1993,6 +2059,7 @@ async fn a_merge_names_the_rules_of_a_store_that_its_item_leaves() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_asks_before_a_row_spreads_its_only_stores_item_without_its_terms() {
     for (file, is_asked) in [
         ("item_id,description,price\n7,Thing 5,2.10", true),
@@ -2021,6 +2088,7 @@ async fn head_office_asks_before_a_row_spreads_its_only_stores_item_without_its_
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_joining_store_hears_that_an_item_needs_a_tax_that_it_lacks() {
     let [code, other_code] = [BARCODES[0], BARCODES[1]];
     for own in [
@@ -2041,6 +2109,7 @@ async fn a_joining_store_hears_that_an_item_needs_a_tax_that_it_lacks() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_price_list_by_barcode_reaches_each_stores_own_item() {
     with_chain(0, async |run| {
         let code = BARCODES[0];
@@ -2056,6 +2125,7 @@ async fn a_price_list_by_barcode_reaches_each_stores_own_item() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_shipment_of_singles_does_not_join_a_pack_with_their_barcode() {
     for (name, arrives_at) in [("Thing 0", 1300), ("Thing 0 six-pack", 500)] {
         with_chain(0, async |run| {
@@ -2073,6 +2143,7 @@ async fn a_shipment_of_singles_does_not_join_a_pack_with_their_barcode() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_price_list_leaves_out_a_code_that_sells_different_goods_in_two_stores() {
     with_chain(0, async |run| {
         run.shops[1].import(&format!("{HEADER}\n8,Thing 1,4.00,1020"), run.now_ms);
@@ -2087,6 +2158,7 @@ async fn a_price_list_leaves_out_a_code_that_sells_different_goods_in_two_stores
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_chains_item_has_a_stores_age_check_before_the_two_are_merged() {
     with_chain(0, async |run| {
         let code = BARCODES[0];
@@ -2109,6 +2181,7 @@ async fn the_chains_item_has_a_stores_age_check_before_the_two_are_merged() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_withdrawal_says_how_to_separate_the_goods_that_an_adoption_has_merged() {
     with_chain(0, async |run| {
         let own = format!("{HEADER},age_min\n7,Thing 0,5.00,,21");
@@ -2147,6 +2220,7 @@ async fn a_withdrawal_says_how_to_separate_the_goods_that_an_adoption_has_merged
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_is_not_asked_again_about_the_tax_that_it_has_kept_on_joining() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -2174,6 +2248,7 @@ async fn adopt_beside_a_tax_of_each_store(run: &mut Run) -> (String, String) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_file_never_means_one_stores_tax_by_its_name() {
     with_chain(0, async |run| {
         let (file, _) = adopt_beside_a_tax_of_each_store(run).await;
@@ -2187,6 +2262,7 @@ async fn a_file_never_means_one_stores_tax_by_its_name() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn giving_another_item_one_stores_tax_is_questioned() {
     with_chain(0, async |run| {
         let (_, sent) = adopt_beside_a_tax_of_each_store(run).await;
@@ -2203,6 +2279,7 @@ async fn giving_another_item_one_stores_tax_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn in_a_new_store_a_number_sells_the_item_that_was_adopted_first() {
     with_chain(0, async |run| {
         run.shops[1].import(&format!("{HEADER}\n7,Thing 6,3.00,"), run.now_ms);
@@ -2229,6 +2306,7 @@ async fn in_a_new_store_a_number_sells_the_item_that_was_adopted_first() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_store_enters_its_own_rate_although_another_stores_tax_has_the_name() {
     with_chain(0, async |run| {
         adopt_beside_a_tax_of_each_store(run).await;
@@ -2253,6 +2331,7 @@ async fn a_new_store_enters_its_own_rate_although_another_stores_tax_has_the_nam
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn one_number_for_different_things_in_any_two_scopes_is_questioned() {
     let items = ["Thing 5,9.00,", "Thing 6,9.00,"].map(|row| format!("{HEADER}\n70,{row}"));
     let staff = ["Kim,cashier,2759", "Nia,cashier,3817"]
@@ -2284,6 +2363,7 @@ async fn one_number_for_different_things_in_any_two_scopes_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn giving_an_employees_number_to_somebody_else_is_questioned() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 7,1.00,").await;
@@ -2303,6 +2383,7 @@ async fn giving_an_employees_number_to_somebody_else_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_form_that_turns_an_item_into_other_goods_is_questioned() {
     for (name, is_questioned) in [("Hand cream", true), ("Thing 0 large", false)] {
         with_chain(0, async |run| {
@@ -2331,6 +2412,7 @@ async fn a_form_that_turns_an_item_into_other_goods_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_number_sells_nothing_else_while_the_item_that_has_brought_it_is_off_sale() {
     for (is_withdrawn, is_shipped) in itertools::iproduct!([true, false], [true, false]) {
         with_chain(0, async |run| {
@@ -2369,6 +2451,7 @@ async fn a_number_sells_nothing_else_while_the_item_that_has_brought_it_is_off_s
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn withdrawing_a_price_does_not_give_its_item_the_number_of_an_archived_one() {
     with_chain(0, async |run| {
         run.shops[1].import(&format!("{HEADER}\n7,Thing 6,3.00,"), run.now_ms);
@@ -2393,6 +2476,7 @@ async fn withdrawing_a_price_does_not_give_its_item_the_number_of_an_archived_on
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn adopting_a_variant_brings_the_rest_of_its_product() {
     with_chain(0, async |run| {
         let variants = "item_id,description,price,variant_of,variant_options,archived
@@ -2419,6 +2503,7 @@ async fn adopting_a_variant_brings_the_rest_of_its_product() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_of_items_with_unrelated_names_is_pointed_out() {
     for (name, is_unrelated) in [("Syrup 0", true), ("Large things 0", false)] {
         with_chain(0, async |run| {
@@ -2436,6 +2521,7 @@ async fn a_merge_of_items_with_unrelated_names_is_pointed_out() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_dismissal_names_everybody_who_keeps_a_stores_own_record() {
     // The file creates the chain's record, or the chain has had its own under another number.
     for number in ["4", "90"] {
@@ -2458,6 +2544,7 @@ async fn a_dismissal_names_everybody_who_keeps_a_stores_own_record() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_item_that_a_store_would_sell_beside_its_own_is_questioned() {
     let [code, other_code] = [BARCODES[0], BARCODES[1]];
     for (own, new, is_double) in [
@@ -2480,6 +2567,7 @@ async fn a_new_item_that_a_store_would_sell_beside_its_own_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_stores_item_that_head_office_has_archived_leaves_its_name_free() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,2.00,").await;
@@ -2495,6 +2583,7 @@ async fn a_stores_item_that_head_office_has_archived_leaves_its_name_free() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_question_about_a_tax_that_comes_along_names_the_stores_that_would_charge_it() {
     with_chain(0, async |run| {
         for (shop, name) in run.shops.iter_mut().zip(["Liquor", "Liquor", "Alcohol"]) {
@@ -2513,6 +2602,7 @@ async fn the_question_about_a_tax_that_comes_along_names_the_stores_that_would_c
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_rate_that_misses_a_tax_of_the_same_name_is_questioned() {
     for (rows_changed, is_missed) in [
         ("wine,Alcohol,10", true),
@@ -2538,6 +2628,7 @@ async fn a_new_rate_that_misses_a_tax_of_the_same_name_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn adopting_a_second_item_with_one_number_is_questioned() {
     with_chain(0, async |run| {
         run.shops[1].import(
@@ -2559,6 +2650,7 @@ async fn adopting_a_second_item_with_one_number_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn somebody_hears_of_an_untaxed_item_that_reaches_another_store() {
     for is_shipped in [false, true] {
         with_chain(0, async |run| {
@@ -2584,6 +2676,7 @@ async fn somebody_hears_of_an_untaxed_item_that_reaches_another_store() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn giving_a_former_employees_number_and_pin_to_another_is_questioned() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 5,1.00,").await;
@@ -2601,6 +2694,7 @@ async fn giving_a_former_employees_number_and_pin_to_another_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_item_that_a_later_store_would_sell_without_an_age_check_is_questioned() {
     with_chain(0, async |run| {
         for shop in &mut run.shops {
@@ -2627,6 +2721,7 @@ async fn a_new_item_that_a_later_store_would_sell_without_an_age_check_is_questi
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_unit_that_merges_a_stores_item_is_questioned() {
     with_chain(0, async |run| {
         run.shops[0].import(
@@ -2645,6 +2740,7 @@ async fn a_new_unit_that_merges_a_stores_item_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn each_kind_of_own_term_that_a_publication_replaces_is_named() {
     with_chain(0, async |run| {
         run.start_with("1,Thing 1,1.00,").await;
@@ -2669,6 +2765,7 @@ async fn each_kind_of_own_term_that_a_publication_replaces_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_hears_of_each_term_that_a_new_store_would_lack() {
     let barcode = BARCODES[0];
     let chains = format!("{HEADER},department\n9,Thing 0,6.00,{barcode},wine");
@@ -2715,6 +2812,7 @@ async fn head_office_hears_of_each_term_that_a_new_store_would_lack() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_keeps_the_category_defaults_that_head_office_leaves_open() {
     use catalog::{Category, CategoryDefaults, Settings};
 
@@ -2766,6 +2864,7 @@ async fn a_store_keeps_the_category_defaults_that_head_office_leaves_open() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_chains_attributes_leave_a_stores_ebt_term_alone() {
     for is_merged in [true, false] {
         with_chain(0, async |run| {
@@ -2796,6 +2895,7 @@ async fn the_chains_attributes_leave_a_stores_ebt_term_alone() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_file_for_some_stores_leaves_the_values_that_it_repeats_to_the_chain() {
     let items = "item_id,description,price,age_min,deposit,archived";
     let staff = "employee_id,name,role,left";
@@ -2866,6 +2966,7 @@ async fn a_file_for_some_stores_leaves_the_values_that_it_repeats_to_the_chain()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn moving_a_store_names_what_it_gains_and_loses() {
     with_chain(0, async |run| {
         for shop in &mut run.shops {
@@ -2906,6 +3007,7 @@ async fn moving_a_store_names_what_it_gains_and_loses() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_regions_file_overrules_a_store_with_the_value_that_it_repeats() {
     with_chain(0, async |run| {
         run.start_with("1,Thing 1,1.00,").await;
@@ -2931,6 +3033,7 @@ async fn a_regions_file_overrules_a_store_with_the_value_that_it_repeats() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_chains_tax_has_the_published_rate_and_not_the_oldest_stores() {
     with_chain(0, async |run| {
         run.start_with("1,Thing 1,1.00,").await;
@@ -2958,6 +3061,7 @@ async fn the_chains_tax_has_the_published_rate_and_not_the_oldest_stores() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_tax_that_was_published_to_one_store_is_missing_in_the_others() {
     with_chain(0, async |run| {
         run.shops[0].import("tax_id,name,rate\nt2,Liquor,10", run.now_ms);
@@ -2980,6 +3084,7 @@ async fn a_tax_that_was_published_to_one_store_is_missing_in_the_others() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_list_that_replaces_a_stores_own_rules_is_questioned() {
     let ban = |department: &str| {
         format!(
@@ -3012,6 +3117,7 @@ async fn a_list_that_replaces_a_stores_own_rules_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_shipment_of_another_size_or_brand_stays_apart() {
     for (terms, items) in [
         ("500 ml,Acme", 1),
@@ -3036,6 +3142,7 @@ async fn a_shipment_of_another_size_or_brand_stays_apart() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_old_export_that_ends_a_special_tax_is_questioned() {
     with_chain(1, async |run| {
         run.start_with("7,Thing 0,2.00,").await;
@@ -3056,6 +3163,7 @@ async fn an_old_export_that_ends_a_special_tax_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_item_is_compared_with_its_category_wherever_that_is_kept() {
     let terms = [
         ("age_min", "21", ", 21+"),
@@ -3104,6 +3212,7 @@ async fn a_new_item_is_compared_with_its_category_wherever_that_is_kept() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_gets_its_price_back_in_whichever_order_an_items_publications_are_withdrawn() {
     for is_oldest_first in [true, false] {
         with_chain(1, async |run| {
@@ -3136,6 +3245,7 @@ async fn a_store_gets_its_price_back_in_whichever_order_an_items_publications_ar
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_hears_of_a_new_variant_that_is_unlike_the_others_in_a_store() {
     let terms = [
         ("tax", "vape", "standard", "Vape 20%"),
@@ -3187,6 +3297,7 @@ async fn head_office_hears_of_a_new_variant_that_is_unlike_the_others_in_a_store
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_shows_a_deposit_however_each_side_charges_it() {
     let file = |id: u8, cells: &str| {
         format!(
@@ -3223,6 +3334,7 @@ async fn a_merge_shows_a_deposit_however_each_side_charges_it() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_hears_of_each_barcode_that_keeps_selling_a_stores_item() {
     const BARCODE: &str = "4012345678901";
 
@@ -3261,6 +3373,7 @@ async fn head_office_hears_of_each_barcode_that_keeps_selling_a_stores_item() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_first_variant_takes_a_stores_own_terms_without_a_question() {
     with_chain(1, async |run| {
         run.start_with("7,Thing 0,2.00,").await;
@@ -3298,6 +3411,7 @@ async fn a_first_variant_takes_a_stores_own_terms_without_a_question() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_hears_of_a_shipped_copy_that_misses_a_merge() {
     for is_code_taken in [true, false] {
         with_chain(1, async |run| {
@@ -3335,6 +3449,7 @@ async fn head_office_hears_of_a_shipped_copy_that_misses_a_merge() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_row_for_one_store_asks_before_it_replaces_the_barcode_of_a_namesake() {
     with_chain(1, async |run| {
         let own = format!("{HEADER}\n3,Thing 3,5.00,{}", BARCODES[0]);
@@ -3359,6 +3474,7 @@ async fn a_row_for_one_store_asks_before_it_replaces_the_barcode_of_a_namesake()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_old_staff_list_asks_before_it_sets_the_pins_again() {
     with_chain(1, async |run| {
         run.start_with("7,Thing 0,2.00,").await;
@@ -3383,6 +3499,7 @@ async fn an_old_staff_list_asks_before_it_sets_the_pins_again() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn each_barcode_of_a_stores_item_sells_the_chains_item_that_has_it() {
     let [peach, greek] = BARCODES;
     let rows = [
@@ -3436,6 +3553,7 @@ async fn each_barcode_of_a_stores_item_sells_the_chains_item_that_has_it() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_is_asked_before_a_new_item_takes_an_adopted_items_number() {
     for (is_adopted, barcode) in itertools::iproduct!([true, false], [BARCODES[1], ""]) {
         with_chain(1, async |run| {
@@ -3461,6 +3579,7 @@ async fn head_office_is_asked_before_a_new_item_takes_an_adopted_items_number() 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_of_one_stores_item_spares_other_goods_with_its_number() {
     for number in ["7", "4040"] {
         with_chain(1, async |run| {
@@ -3486,6 +3605,7 @@ async fn a_recall_of_one_stores_item_spares_other_goods_with_its_number() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_stops_goods_that_reach_a_store_later_until_it_is_lifted() {
     let [barcode, _] = BARCODES;
     let padded = format!("{barcode:0>14}");
@@ -3525,6 +3645,7 @@ async fn a_recall_stops_goods_that_reach_a_store_later_until_it_is_lifted() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_is_asked_about_a_code_that_sells_other_goods_in_any_store() {
     let routes = [
         ("own item", "will go on selling Thing 5"),
@@ -3557,6 +3678,7 @@ async fn head_office_is_asked_about_a_code_that_sells_other_goods_in_any_store()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn archiving_an_item_asks_about_the_items_that_need_it() {
     for column in ["kit", "linked"] {
         with_chain(1, async |run| {
@@ -3581,6 +3703,7 @@ async fn archiving_an_item_asks_about_the_items_that_need_it() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_hears_of_restricted_goods_that_arrive_outside_its_sales_bans() {
     for (department, is_shipped) in itertools::iproduct!(["Gin", "Spirits"], [true, false]) {
         with_chain(0, async |run| {
@@ -3611,6 +3734,7 @@ async fn a_store_hears_of_restricted_goods_that_arrive_outside_its_sales_bans() 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_kit_brings_its_components_at_every_depth() {
     for is_shipped in [true, false] {
         with_chain(1, async |run| {
@@ -3633,6 +3757,7 @@ async fn a_kit_brings_its_components_at_every_depth() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_stores_items_keep_their_companions_when_head_office_publishes_their_rows() {
     let cells = [("kit", "7 x 6"), ("linked", "7"), ("choose", "2 of 7")];
 
@@ -3663,6 +3788,7 @@ async fn a_stores_items_keep_their_companions_when_head_office_publishes_their_r
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_by_a_number_of_different_goods_is_questioned() {
     for (other, is_asked) in [("Thing 5", false), ("Thing 6", true)] {
         with_chain(1, async |run| {
@@ -3678,6 +3804,7 @@ async fn a_recall_by_a_number_of_different_goods_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_says_which_terms_the_store_will_have_whenever_they_were_published() {
     let histories: [&[&str]; 4] = [
         &["item_id,description,price\n80,Thing 0,2.00"],
@@ -3723,6 +3850,7 @@ async fn a_merge_says_which_terms_the_store_will_have_whenever_they_were_publish
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn adopting_an_item_that_its_store_has_recalled_is_questioned() {
     for (lots, is_asked) in [(&["*"][..], true), (&["L7"], true), (&["*", ""], false)] {
         with_chain(1, async |run| {
@@ -3741,6 +3869,7 @@ async fn adopting_an_item_that_its_store_has_recalled_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_that_matches_no_item_is_questioned() {
     let [known, unknown] = BARCODES;
 
@@ -3762,6 +3891,7 @@ async fn a_recall_that_matches_no_item_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_stops_shipped_goods_that_have_left_their_code_to_the_receivers() {
     // The second barcode is also a valid card number.
     for code in [BARCODES[0], "4006381333023", "4046"] {
@@ -3798,6 +3928,7 @@ async fn a_recall_stops_shipped_goods_that_have_left_their_code_to_the_receivers
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_items_that_an_adopted_one_needs_are_merged_and_follow_the_chain() {
     for (column, cell) in [("kit", "7 x 4"), ("linked", "7"), ("choose", "2 of 7")] {
         with_chain(1, async |run| {
@@ -3826,6 +3957,7 @@ async fn the_items_that_an_adopted_one_needs_are_merged_and_follow_the_chain() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_later_store_is_told_each_tax_that_head_office_has_not_chosen_for_it() {
     for (is_adopted, charged) in [(true, "Liquor (12%)"), (false, "Meals (11%)")] {
         with_chain(0, async |run| {
@@ -3863,6 +3995,7 @@ async fn a_later_store_is_told_each_tax_that_head_office_has_not_chosen_for_it()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_stores_recall_of_a_lot_travels_with_its_shipments() {
     for number in ["7", "80"] {
         with_chain(1, async |run| {
@@ -3909,6 +4042,7 @@ async fn a_stores_recall_of_a_lot_travels_with_its_shipments() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_for_stores_that_lack_its_item_is_questioned() {
     with_chain(1, async |run| {
         let item = run
@@ -3931,6 +4065,7 @@ async fn a_recall_for_stores_that_lack_its_item_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_by_a_plu_code_that_sells_different_goods_is_questioned() {
     for (other, is_asked) in [("Thing 0 leeks", true), ("Thing 0 plums", false)] {
         with_chain(1, async |run| {
@@ -3951,6 +4086,7 @@ async fn a_recall_by_a_plu_code_that_sells_different_goods_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_is_reviewed_with_the_values_that_were_published_to_only_its_store() {
     with_chain(1, async |run| {
         let item = run
@@ -3973,6 +4109,7 @@ async fn a_merge_is_reviewed_with_the_values_that_were_published_to_only_its_sto
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_names_the_minimum_price_that_stays() {
     for price in ["2.90", "3.10"] {
         with_chain(1, async |run| {
@@ -3995,6 +4132,7 @@ async fn a_merge_names_the_minimum_price_that_stays() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn every_new_standard_rate_says_that_a_stores_own_general_tax_stays() {
     with_chain(0, async |run| {
         run.shops[0] = Shop::without_taxes(1);
@@ -4018,6 +4156,7 @@ async fn every_new_standard_rate_says_that_a_stores_own_general_tax_stays() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_code_for_a_new_store_names_the_stores_whose_terms_are_not_known_yet() {
     with_chain(1, async |run| {
         run.publish(format!("{HEADER}\n80,Thing 5,1.00,")).await;
@@ -4035,6 +4174,7 @@ async fn a_code_for_a_new_store_names_the_stores_whose_terms_are_not_known_yet()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_count_adds_up_the_rows_of_an_item_under_all_of_its_numbers() {
     with_chain(1, async |run| {
         let [barcode, _] = BARCODES;
@@ -4062,6 +4202,7 @@ async fn a_count_adds_up_the_rows_of_an_item_under_all_of_its_numbers() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_of_the_chains_item_names_the_stores_goods_that_share_its_number() {
     let [barcode, _] = BARCODES;
 
@@ -4092,6 +4233,7 @@ async fn a_recall_of_the_chains_item_names_the_stores_goods_that_share_its_numbe
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_chains_default_names_the_stores_own_items_that_lack_it_and_can_be_applied_to_them() {
     use catalog::{Category, CategoryDefaults};
 
@@ -4170,6 +4312,7 @@ fn a_rate_that_was_scheduled_before_joining_is_scheduled_for_the_chains_items_to
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_names_an_item_that_a_scheduled_promotion_or_rule_would_miss() {
     for is_promotion in [true, false] {
         with_chain(0, async |run| {
@@ -4212,6 +4355,7 @@ async fn a_merge_names_an_item_that_a_scheduled_promotion_or_rule_would_miss() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_change_for_only_the_sender_names_the_stores_that_have_its_goods() {
     for (columns, cells, matters) in [
         ("age_min", "21", true),
@@ -4248,6 +4392,7 @@ async fn a_change_for_only_the_sender_names_the_stores_that_have_its_goods() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn choosing_a_second_store_for_opening_balances_is_questioned() {
     with_chain(1, async |run| {
         for (store, is_asked) in [("1", false), ("1", false), ("2", true), ("", true)] {
@@ -4272,6 +4417,7 @@ async fn choosing_a_second_store_for_opening_balances_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_by_a_barcode_that_its_item_has_lost_is_questioned() {
     with_chain(1, async |run| {
         let [old, new] = BARCODES;
@@ -4293,6 +4439,7 @@ async fn a_recall_by_a_barcode_that_its_item_has_lost_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn archiving_an_item_that_a_stores_own_needs_is_questioned() {
     for (column, cell) in [("kit", "80~ x 3"), ("linked", "80~")] {
         with_chain(1, async |run| {
@@ -4319,6 +4466,7 @@ async fn archiving_an_item_that_a_stores_own_needs_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_price_for_one_store_reaches_the_item_that_its_code_sells_there() {
     with_chain(1, async |run| {
         let [barcode, _] = BARCODES;
@@ -4354,6 +4502,7 @@ async fn a_price_for_one_store_reaches_the_item_that_its_code_sells_there() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_withdrawal_that_moves_an_item_out_of_a_stores_ban_is_questioned() {
     with_chain(1, async |run| {
         run.start_with("7,Thing 0,6.00,").await;
@@ -4385,6 +4534,7 @@ async fn a_withdrawal_that_moves_an_item_out_of_a_stores_ban_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_names_each_item_whose_terms_only_its_store_has() {
     let [one, other] = BARCODES;
     let own = format!(

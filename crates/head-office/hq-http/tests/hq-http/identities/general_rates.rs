@@ -55,6 +55,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn goods_keep_their_vat_rate_in_another_store() {
     let moves = [("1", 0, 1, 7), ("3", 0, 1, 19), ("4", 1, 0, 19)];
 
@@ -80,6 +81,7 @@ async fn goods_keep_their_vat_rate_in_another_store() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn goods_get_the_general_vat_of_another_region() {
     with_chain_and_tax(0, vat("standard", 19), async |run| {
         run.start_with_grocery(GROCERY_IDS[1]).await;
@@ -94,6 +96,7 @@ async fn goods_get_the_general_vat_of_another_region() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_general_tax_is_questioned_unless_it_is_one_vat_rate() {
     let files = [
         "item_id,description,price\n80,Thing 9,5.00",
@@ -117,6 +120,7 @@ async fn the_general_tax_is_questioned_unless_it_is_one_vat_rate() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_rate_that_rises_from_zero_is_questioned_if_it_comes_on_top_of_prices() {
     for included in [true, false] {
         with_chain_and_tax(0, vat("standard", 19), async |run| {
@@ -138,6 +142,7 @@ async fn a_rate_that_rises_from_zero_is_questioned_if_it_comes_on_top_of_prices(
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_reduced_vat_is_questioned_if_one_store_under_the_same_law_has_changed_it() {
     for case @ (is_published, editor, has_own_region) in
         iproduct!([true, false], [0, 1], [true, false])

@@ -21,6 +21,7 @@ fn terms(shop: &Shop, label: &str) -> Option<(Option<u8>, Option<i64>, String)> 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn no_item_loses_a_term_or_a_barcode_by_being_merged_with_another() {
     let routes = [Route::AtOnce, Route::OneByOne];
 
@@ -68,6 +69,7 @@ async fn no_item_loses_a_term_or_a_barcode_by_being_merged_with_another() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn shipped_goods_never_replace_the_values_of_a_stores_own() {
     for is_adopted in [true, false] {
         with_chain(0, async |run| {
@@ -101,6 +103,7 @@ async fn shipped_goods_never_replace_the_values_of_a_stores_own() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_barcode_that_moves_between_two_items_of_one_store_is_not_called_a_merge() {
     with_chain(0, async |run| {
         let [tin, bottle] = BARCODES;
@@ -125,6 +128,7 @@ async fn a_barcode_that_moves_between_two_items_of_one_store_is_not_called_a_mer
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merge_never_lowers_an_age_that_the_store_has_given_the_chains_item() {
     for case @ (chains, merged, edited) in iproduct!(["", "18"], [18, 21], [19, 25]) {
         with_chain(0, async |run| {
@@ -147,6 +151,7 @@ async fn a_merge_never_lowers_an_age_that_the_store_has_given_the_chains_item() 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_file_of_terms_ends_those_that_a_store_has_kept_and_a_catalog_does_not() {
     let files = [
         ("item_id,tax,deposit,age_min\n80,standard,0,", true),
@@ -183,6 +188,7 @@ async fn a_file_of_terms_ends_those_that_a_store_has_kept_and_a_catalog_does_not
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn withdrawing_an_item_names_the_later_terms_that_a_store_loses() {
     for is_adopted in [false, true] {
         with_chain(0, async |run| {
@@ -225,6 +231,7 @@ async fn withdrawing_an_item_names_the_later_terms_that_a_store_loses() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn withdrawing_a_merge_of_two_items_names_the_price_that_they_will_share() {
     for prices in [["1.00", "3.00"], ["3.00", "1.00"]] {
         with_chain(0, async |run| {

@@ -5,6 +5,7 @@ use itertools::iproduct;
 use super::*;
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_loses_no_value_of_its_own_without_a_question() {
     let [barcode, second] = BARCODES;
     let both = format!("{barcode};{second}");

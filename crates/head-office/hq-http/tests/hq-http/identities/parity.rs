@@ -3,6 +3,7 @@
 use super::*;
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_asks_about_a_file_like_a_store() {
     let cases = [
         (

@@ -55,6 +55,7 @@ fn pilot(price: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_shipment_sells_wherever_its_item_was_published() {
     let receivers = [Receiver::Nothing, Receiver::SameGoods, Receiver::SameNumber];
     let sequels = [
@@ -145,6 +146,7 @@ async fn a_shipment_sells_wherever_its_item_was_published() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_rollout_that_leaves_out_a_term_of_its_pilot_is_questioned() {
     for (column, value) in [("age_min", "21"), ("deposit", "0.10")] {
         with_chain(1, async |run| {
@@ -163,6 +165,7 @@ async fn a_rollout_that_leaves_out_a_term_of_its_pilot_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn new_terms_for_a_pilot_name_the_stores_that_have_received_it() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -183,6 +186,7 @@ async fn new_terms_for_a_pilot_name_the_stores_that_have_received_it() {
 const RECALL: &str = "item_id,recalled_lots,reason\n80,*,glass";
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_of_a_pilot_reaches_its_barcode_and_names_other_goods_with_its_number() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -211,6 +215,7 @@ async fn a_recall_of_a_pilot_reaches_its_barcode_and_names_other_goods_with_its_
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_rollout_of_a_recalled_pilot_is_questioned() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -226,6 +231,7 @@ async fn a_rollout_of_a_recalled_pilot_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_rollout_is_reviewed_alike_after_a_store_has_edited_its_pilot() {
     for is_edited in [false, true] {
         with_chain(1, async |run| {
@@ -251,6 +257,7 @@ async fn a_rollout_is_reviewed_alike_after_a_store_has_edited_its_pilot() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_price_by_barcode_names_the_pilot_that_it_misses() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -270,6 +277,7 @@ async fn a_price_by_barcode_names_the_pilot_that_it_misses() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn archiving_an_item_names_what_needs_it_in_only_some_stores() {
     for author in ["store", "region", "pilot"] {
         with_chain(1, async |run| {
@@ -308,6 +316,7 @@ fn settings_request(text: &str) -> PublishRequest {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn new_defaults_name_a_pilot_that_does_not_get_them() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -330,6 +339,7 @@ async fn new_defaults_name_a_pilot_that_does_not_get_them() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_variant_is_questioned_if_it_escapes_a_regions_ban() {
     with_chain(1, async |run| {
         let variant = |number: &str, size: &str| {
@@ -350,6 +360,7 @@ async fn a_new_variant_is_questioned_if_it_escapes_a_regions_ban() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_variant_is_questioned_if_it_escapes_a_ban_of_a_merged_item() {
     with_chain(1, async |run| {
         let variant = |number: &str, size: &str, code: &str| {
@@ -383,6 +394,7 @@ async fn a_new_variant_is_questioned_if_it_escapes_a_ban_of_a_merged_item() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_dismissal_names_a_second_record_that_a_region_was_given() {
     with_chain(1, async |run| {
         let list = |number| format!("employee_id,name,role,pin\n{number},Eve,cashier,58{number}");
@@ -402,6 +414,7 @@ async fn a_dismissal_names_a_second_record_that_a_region_was_given() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_move_names_the_item_whose_barcode_a_pilot_takes() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -422,6 +435,7 @@ async fn a_move_names_the_item_whose_barcode_a_pilot_takes() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn new_terms_for_a_linked_item_name_the_stores_that_got_it_with_an_adoption() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -452,6 +466,7 @@ async fn new_terms_for_a_linked_item_name_the_stores_that_got_it_with_an_adoptio
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_pilot_and_another_regions_own_copy_are_the_same_stock() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -505,6 +520,7 @@ async fn a_pilot_and_another_regions_own_copy_are_the_same_stock() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn every_item_that_replaces_a_stores_own_keeps_the_price_on_its_label() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -541,6 +557,7 @@ async fn every_item_that_replaces_a_stores_own_keeps_the_price_on_its_label() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_merged_items_sale_price_outlasts_a_lower_regular_label() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;

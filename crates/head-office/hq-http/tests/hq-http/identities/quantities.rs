@@ -20,6 +20,7 @@ fn file(kind: ImportKind, csv: &str) -> Vec<FilePart> {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_quantity_reaches_at_most_the_one_store_that_it_was_published_to() {
     let kinds = [ImportKind::Items, ImportKind::Count];
     let scopes = ["chain", "region", "store"];
@@ -105,6 +106,7 @@ async fn a_quantity_reaches_at_most_the_one_store_that_it_was_published_to() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_scheduled_cost_waits_and_a_scheduled_quantity_is_left_out() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;

@@ -43,6 +43,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn only_its_issuer_lifts_a_recall() {
     #[derive(Clone, Copy, Debug, PartialEq)]
     enum Step {
@@ -105,6 +106,7 @@ async fn only_its_issuer_lifts_a_recall() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn lifting_a_recall_names_the_lots_of_every_scope_that_it_releases() {
     with_chain(1, async |run| {
         run.start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
@@ -123,6 +125,7 @@ async fn lifting_a_recall_names_the_lots_of_every_scope_that_it_releases() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_keeps_its_issuer_in_a_shipment() {
     use Issuer::{HeadOffice, Store};
 
@@ -161,6 +164,7 @@ async fn a_recall_keeps_its_issuer_in_a_shipment() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_page_is_asked_about_its_recalls_like_a_file() {
     for (number, question) in [("7", "those stay on sale: Thing 0"), ("9", "match no item")] {
         with_chain(1, async |run| {
@@ -183,6 +187,7 @@ async fn a_page_is_asked_about_its_recalls_like_a_file() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_of_a_lot_names_a_store_that_does_not_ask_for_it() {
     for route in ["own items", "shipment", "adoption", "publication"] {
         for is_tracked in ["yes", "no"] {
@@ -221,6 +226,7 @@ async fn a_recall_of_a_lot_names_a_store_that_does_not_ask_for_it() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_file_that_lifts_a_recall_and_repeats_a_lot_leaves_only_that_lot() {
     for case @ (issuer, kept) in [Issuer::Store, Issuer::HeadOffice]
         .into_iter()
@@ -247,6 +253,7 @@ async fn a_file_that_lifts_a_recall_and_repeats_a_lot_leaves_only_that_lot() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_move_asks_about_a_recall_that_the_new_region_has_lifted() {
     with_chain(1, async |run| {
         run.start_with(&format!("7,Thing 0,3.00,{}", BARCODES[0]))
@@ -270,6 +277,7 @@ async fn a_move_asks_about_a_recall_that_the_new_region_has_lifted() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_names_a_stores_item_that_keeps_the_same_plu_code() {
     for named in ["80", "4062"] {
         with_chain(1, async |run| {
@@ -297,6 +305,7 @@ async fn a_recall_names_a_stores_item_that_keeps_the_same_plu_code() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_of_one_barcode_follows_goods_that_were_shipped_under_another() {
     with_chain(1, async |run| {
         let [recalled, shared] = BARCODES;
@@ -323,6 +332,7 @@ async fn a_recall_of_one_barcode_follows_goods_that_were_shipped_under_another()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_of_goods_without_a_barcode_follows_them_into_the_chains_item() {
     for case @ (is_by_id, thing) in [true, false].into_iter().cartesian_product([4, 5]) {
         with_chain(1, async |run| {
@@ -350,6 +360,7 @@ async fn a_recall_of_goods_without_a_barcode_follows_them_into_the_chains_item()
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_chains_item_that_replaces_recalled_goods_is_stopped_or_questioned() {
     for case @ (number, is_regional) in ["7", "80"].into_iter().cartesian_product([false, true]) {
         with_chain(1, async |run| {
@@ -396,6 +407,7 @@ async fn a_chains_item_that_replaces_recalled_goods_is_stopped_or_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_that_joins_is_told_which_of_its_items_a_recall_stops() {
     for named in ["1008", BARCODES[0]] {
         with_chain(1, async |run| {

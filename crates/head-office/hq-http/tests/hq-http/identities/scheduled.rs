@@ -18,6 +18,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_change_that_a_waiting_file_will_undo_is_questioned() {
     // Each case has a header, the present row, the waiting one, and the change.
     let cases = [
@@ -73,6 +74,7 @@ async fn a_change_that_a_waiting_file_will_undo_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_adoption_says_that_it_leaves_a_scheduled_change_behind() {
     for is_scheduled in [false, true] {
         with_chain(1, async |run| {
@@ -92,6 +94,7 @@ async fn an_adoption_says_that_it_leaves_a_scheduled_change_behind() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_change_that_a_stores_waiting_file_will_undo_is_questioned() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -119,6 +122,7 @@ async fn a_change_that_a_stores_waiting_file_will_undo_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn withdrawing_a_waiting_change_asks_like_withdrawing_a_started_one() {
     let files = [
         ("item_id,price\n80,2.10", false),

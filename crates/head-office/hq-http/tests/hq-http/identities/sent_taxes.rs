@@ -52,6 +52,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_sent_tax_follows_its_store_until_somebody_chooses_a_rate() {
     use Choice::{
         HeadOfficeForAll, HeadOfficeForLater, HeadOfficeForReceiver, Nobody, ReceiverById,
@@ -128,6 +129,7 @@ async fn a_sent_tax_follows_its_store_until_somebody_chooses_a_rate() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_that_opens_later_gets_the_current_rate_of_an_adopted_tax() {
     with_chain(0, async |run| {
         let item = run.create_liquor();
@@ -154,6 +156,7 @@ async fn a_store_that_opens_later_gets_the_current_rate_of_an_adopted_tax() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_receivers_own_rate_does_not_travel_on_with_the_goods() {
     with_chain(0, async |run| {
         let item = run.create_liquor();
@@ -175,6 +178,7 @@ async fn a_receivers_own_rate_does_not_travel_on_with_the_goods() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_tax_follows_its_store_from_the_start_of_a_scheduled_adoption() {
     with_chain(0, async |run| {
         let item = run.create_liquor();

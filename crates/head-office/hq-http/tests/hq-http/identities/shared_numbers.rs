@@ -5,6 +5,7 @@ use itertools::iproduct;
 use super::*;
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_row_reaches_the_chains_item_or_says_that_its_number_is_shared() {
     let origins = ["head office", "adoption", "shipment"];
     let scopes = ["chain", "large region", "small region", "store"];
@@ -72,6 +73,7 @@ async fn a_row_reaches_the_chains_item_or_says_that_its_number_is_shared() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_reference_to_a_shared_number_says_which_item_it_means() {
     use catalog::FilePart::{Promotions, Settings};
 

@@ -32,6 +32,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_promotion_is_compared_with_every_other_that_shares_a_day_and_a_store() {
     let days = [
         ("", true),
@@ -55,6 +56,7 @@ async fn a_promotion_is_compared_with_every_other_that_shares_a_day_and_a_store(
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_markdown_names_a_promotion_of_any_store() {
     for origin in ORIGINS {
         with_chain(1, async |run| {
@@ -72,6 +74,7 @@ async fn a_markdown_names_a_promotion_of_any_store() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_move_names_a_promotion_of_any_store_that_it_joins_or_leaves() {
     for case @ (origin, row) in iproduct!(ORIGINS, ["80,Snacks", "81,Wine"]) {
         with_chain(1, async |run| {

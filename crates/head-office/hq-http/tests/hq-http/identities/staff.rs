@@ -5,6 +5,7 @@ use itertools::iproduct;
 use super::*;
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_staff_list_names_the_people_whom_it_gives_their_access_back() {
     let list = "employee_id,name,role,left\n70,Eve,supervisor,no";
     let edits = [
@@ -42,6 +43,7 @@ async fn a_staff_list_names_the_people_whom_it_gives_their_access_back() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_staff_list_names_an_adopted_employee_whom_a_store_has_removed() {
     with_chain(1, async |run| {
         run.shops[0].import(

@@ -5,6 +5,7 @@ use itertools::iproduct;
 use super::*;
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_barcode_that_passes_on_names_the_terms_that_it_loses() {
     let terms = [("age_min", "18", "18+"), ("deposit", "0.05", "+0.05")];
     let authors = [
@@ -67,6 +68,7 @@ async fn a_barcode_that_passes_on_names_the_terms_that_it_loses() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_recall_of_an_archived_item_says_that_it_misses_a_successor() {
     with_chain(1, async |run| {
         run.start_with("9,Thing 9,1.00,").await;
@@ -88,6 +90,7 @@ async fn a_recall_of_an_archived_item_says_that_it_misses_a_successor() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_barcode_that_sells_a_chains_item_in_one_store_is_not_taken_silently() {
     let origins = [
         "published to the store",

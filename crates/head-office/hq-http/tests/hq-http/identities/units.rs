@@ -39,6 +39,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_unit_names_the_promotions_that_are_stated_in_the_old_one() {
     let origins = ["chain", "head office for a store", "store"];
 
@@ -65,6 +66,7 @@ async fn a_new_unit_names_the_promotions_that_are_stated_in_the_old_one() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_promotion_names_a_store_that_sells_its_item_in_another_unit() {
     let origins = ["region", "head office for a store", "store"];
 

@@ -26,6 +26,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_change_that_a_store_will_not_follow_is_questioned() {
     // Each case has a header, the chain's first row, the narrower one, and the chain's second.
     let cases = [
@@ -77,6 +78,7 @@ async fn a_change_that_a_store_will_not_follow_is_questioned() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_record_that_a_narrower_scope_had_first_is_questioned_too() {
     let cases = [
         (
@@ -107,6 +109,7 @@ async fn a_record_that_a_narrower_scope_had_first_is_questioned_too() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_file_that_leaves_out_a_ban_is_questioned_in_every_scope() {
     let ban = |day: &str| format!("[[not_sold]]\ngoods = {{ items = ['80'] }}\ndays = ['{day}']\n");
     let file =

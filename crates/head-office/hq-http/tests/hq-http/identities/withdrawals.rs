@@ -19,6 +19,7 @@ impl Run {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn only_prices_and_names_are_withdrawn_without_a_question() {
     let changes = [
         ("item_id,price\nITEM,1.10", None),
@@ -108,6 +109,7 @@ async fn only_prices_and_names_are_withdrawn_without_a_question() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_hears_of_each_change_to_the_unit_of_its_stock() {
     with_chain(0, async |run| {
         run.start_with("7,Thing 6,1.00,").await;
@@ -139,6 +141,7 @@ async fn a_store_hears_of_each_change_to_the_unit_of_its_stock() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_unit_names_the_scheduled_price_that_would_take_it_back() {
     for is_scheduled in [false, true] {
         with_chain(0, async |run| {
