@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 90
     # The network tests create network namespaces, which needs a privileged container.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
@@ -25,7 +25,7 @@ jobs:
   # The README's commands, with only Rust and a C compiler, and without the gate's build settings.
   readme:
     runs-on: ubuntu-latest
-    container: rust:1.95-slim-bookworm
+    container: rust:1.100-slim-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: cargo run
@@ -34,7 +34,7 @@ jobs:
   # The gate builds without these features to save time, but packages enable them.
   package-features:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: rustup component add clippy
@@ -50,8 +50,8 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal --no-self-update
-      - run: cargo +1.95 build --locked -p node -p simulations
+      - run: rustup toolchain install 1.100 --profile minimal --no-self-update
+      - run: cargo +1.100 build --locked -p node -p simulations
       - run: target/debug/simulations run --scenario split-in-two --seed 1
         shell: bash
 

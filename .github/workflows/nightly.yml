@@ -13,7 +13,7 @@ permissions:
 jobs:
   fresh-seeds:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: cargo run --release -p simulations -- sweep --scenario all --twice --seeds fresh --within 60min
@@ -21,14 +21,14 @@ jobs:
 
   generated-runs:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: cargo run --release -p simulations -- sweep --scenario swarm --keep-going --verbose --seeds fresh --within 60min
 
   long-scenarios:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: cargo run --profile dist -p simulations -- run --scenario black-friday --seed "$(date +%s)"
@@ -36,7 +36,7 @@ jobs:
 
   next-release:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: apt-get update && apt-get install -y minisign
@@ -44,7 +44,7 @@ jobs:
 
   injected-bugs:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - run: cargo run --release -p simulations --features failpoints -- mutants

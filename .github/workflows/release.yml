@@ -16,7 +16,7 @@ jobs:
   # A binary that is built on Debian 12 also runs on Debian 13.
   binary:
     runs-on: ubuntu-latest
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     env:
       LANEMESH_RELEASE_KEYS: ${{ vars.LANEMESH_RELEASE_KEYS }}
       LANEMESH_RELEASE_URL: ${{ vars.LANEMESH_RELEASE_URL }}
