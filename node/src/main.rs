@@ -1,6 +1,8 @@
 //! The `lanemesh` binary.
 
 use office::pages::help::{Manual, set_manual};
+#[cfg(feature = "default")]
+use workspace_hack as _;
 
 macro_rules! embed {
     ($($path:literal,)*) => {

@@ -21,6 +21,7 @@ use simulations::{
     JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, scenario, shrink,
     simulate_with_progress, sweep,
 };
+use workspace_hack as _;
 
 /// Simulations spend more time allocating than computing, so use a fast allocator.
 #[global_allocator]

@@ -66,8 +66,8 @@ async fn an_offline_lane_keeps_selling_and_replicates_later() {
         })
         .await;
     store.start_hq().await;
-    for index in 0..2 {
-        store.lanes[index].restart().await;
+    for lane in &mut store.lanes[..2] {
+        lane.restart().await;
     }
     store.wait_connected().await;
     store.assert_complete().await;

@@ -215,7 +215,7 @@ impl Raster {
         };
 
         let clip = self.visible_area(part.clip_rect);
-        for corners in mesh.indices.chunks_exact(3) {
+        for corners in mesh.indices.as_chunks::<3>().0 {
             let corners = std::array::from_fn(|i| {
                 let vertex = mesh.vertices[corners[i] as usize];
                 let pos = vertex.pos * self.pixels_per_point;

@@ -239,7 +239,7 @@ fn check_frames(changes: Vec<Change>) {
                 continue;
             };
             let clip = raster.visible_area(part.clip_rect);
-            for corners in mesh.indices.chunks_exact(3) {
+            for corners in mesh.indices.as_chunks::<3>().0 {
                 let corners = std::array::from_fn(|i| {
                     let vertex = mesh.vertices[corners[i] as usize];
                     Vertex {

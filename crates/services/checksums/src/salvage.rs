@@ -35,9 +35,9 @@ pub fn salvage_records(
 ) -> Option<usize> {
     let mut stored = database.len() / PAGE_BYTES;
     let mut pages = Pages::new();
-    for (page, number) in database.chunks_exact_mut(PAGE_BYTES).zip(1..) {
+    for (page, number) in database.as_chunks_mut::<PAGE_BYTES>().0.iter_mut().zip(1..) {
         if page::verify(page) != ByteCheck::Damaged {
-            pages.insert(number, page);
+            pages.insert(number, &page[..]);
         }
     }
     let damaged = stored - pages.len() + apply_log(&mut log, &mut pages);
@@ -63,7 +63,7 @@ fn apply_log<'a>(log: &'a mut [u8], pages: &mut Pages<'a>) -> usize {
     let mut salt = before.map(|header| &header[16..24]);
     let mut found = Vec::new();
     let mut committed = 0;
-    for frame in frames.chunks_exact_mut(FRAME_BYTES) {
+    for frame in frames.as_chunks_mut::<FRAME_BYTES>().0 {
         let is_intact = wal::verify_frame(frame) != ByteCheck::Damaged;
         let (header, page) = frame.split_at(FRAME_HEADER_BYTES);
         if is_intact

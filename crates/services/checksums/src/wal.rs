@@ -95,7 +95,7 @@ pub fn has_lost_commits(mut log: Vec<u8>) -> bool {
     let (header, frames) = log.split_at_mut(HEADER_BYTES);
     let mut before = &*header;
     let mut is_broken = !has_header;
-    for frame in frames.chunks_exact_mut(FRAME_BYTES) {
+    for frame in frames.as_chunks_mut::<FRAME_BYTES>().0 {
         let is_damaged = verify_frame(frame) == ByteCheck::Damaged;
         let is_current = !has_header || frame[8..16] == header[16..24];
         let is_after_commit = before.len() == FRAME_HEADER_BYTES && word(before, 4) != 0;

@@ -26,7 +26,7 @@ pub(crate) fn fill_path(
     flatten(path, |from, to| add_crossings(&mut crossings, from, to));
     let mut bitmap = Bitmap::new_white(width, height);
     let mut covered = vec![0.0_f32; width as usize];
-    for (y, rows) in (0..).zip(crossings.chunks_exact_mut(SCANLINES_PER_DOT)) {
+    for (y, rows) in (0..).zip(crossings.as_chunks_mut::<SCANLINES_PER_DOT>().0) {
         covered.fill(0.0);
         for row in rows {
             add_coverage(&mut covered, row);

@@ -15,7 +15,7 @@ use futures::StreamExt;
 use itertools::Itertools;
 use libp2p::core::ConnectedPoint;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
-use libp2p::swarm::{ConnectionId, DialError, NetworkBehaviour, SwarmEvent};
+use libp2p::swarm::{ConnectionId, DialError, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, Swarm, ping};
 use parking_lot::Mutex;
 use providers::StreamClass;
@@ -23,6 +23,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
 use crate::address::{AddressBook, Endpoint, TransportKind, advertised_addresses};
+use crate::behaviour::{Behaviour, BehaviourEvent};
 use crate::gate::{Gate, IncomingStream, OpenError, OpenRequest, Policy};
 
 /// How long QUIC is tried before TCP is tried as well.
@@ -58,14 +59,6 @@ pub(crate) enum Command {
     Open(PeerId, OpenRequest),
     /// Closes everything and ends the driver.
     Shutdown,
-}
-
-#[derive(NetworkBehaviour)]
-pub(crate) struct Behaviour {
-    // The gate comes first, so that a non-member is rejected before any other protocol sees it. `identify` is
-    // omitted because it would reveal this lane's addresses and protocols to anyone.
-    pub gate: Gate,
-    pub ping: ping::Behaviour,
 }
 
 enum Event {

@@ -24,6 +24,7 @@
 //! - It keeps a sender for every connection that ever existed.
 
 mod address;
+mod behaviour;
 mod driver;
 mod error;
 mod fixed;

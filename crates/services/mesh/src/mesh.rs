@@ -15,7 +15,8 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::address::Endpoint;
-use crate::driver::{Behaviour, Command, Driver, DriverChannels, SharedStateHandle};
+use crate::behaviour::Behaviour;
+use crate::driver::{Command, Driver, DriverChannels, SharedStateHandle};
 use crate::frame::{SharedStream, into_frame_stream};
 use crate::gate::{Gate, IncomingStream, OpenError, OpenRequest, Policy};
 use crate::{LaneKey, MeshConfig, MeshError, listen};

@@ -25,8 +25,8 @@ pub enum StorageError {
     #[error(
         "{file} is damaged: {reason}. None of the damaged data was used, shown or sent{}. \
          The next start will quarantine the file{}",
-        if_state(file, ", and no sales were lost"),
-        if_state(file, " and rebuild it from local data and its peers")
+        if_state(.file, ", and no sales were lost"),
+        if_state(.file, " and rebuild it from local data and its peers")
     )]
     Damaged { file: String, reason: String },
     #[error(

@@ -137,7 +137,7 @@ impl<R: Read> Rows<R> {
                 .note())
             }
             Ok(_) => {
-                for end in [b'\n', b'\r'] {
+                for end in *b"\n\r" {
                     text.pop_if(|last| *last == end);
                 }
                 Ok(text)

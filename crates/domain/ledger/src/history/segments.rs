@@ -34,9 +34,9 @@ impl SegmentRef {
     pub fn globals(&self) -> Vec<u64> {
         let mut globals = Vec::new();
         let mut next = 0;
-        for lengths in self.order.chunks_exact(2) {
-            let first = next + lengths[0];
-            next = first + lengths[1];
+        for [gap, length] in self.order.as_chunks().0 {
+            let first = next + gap;
+            next = first + length;
             globals.extend(first..next);
         }
         globals

@@ -65,7 +65,7 @@ pub fn code(bytes: &[u8]) {
 /// Decodes a basket. Each line takes five bytes, which encode its item, number of pieces and price. Values
 /// are either small or as large as allowed.
 pub fn basket_of(bytes: &[u8]) -> Basket {
-    let line = |(number, bytes): (usize, &[u8])| {
+    let line = |(number, bytes): (usize, &[u8; 5])| {
         let item = ItemId(format!("i{}", bytes[0] % 6));
         let pieces = match bytes[1] {
             255 => 100_000,
@@ -91,7 +91,13 @@ pub fn basket_of(bytes: &[u8]) -> Basket {
         line.floor = (bytes[4] % 5 == 1).then(|| Money::from_minor(small / 2, Currency::USD));
         line
     };
-    let lines = bytes.chunks_exact(5).take(40).enumerate().map(line);
+    let lines = bytes
+        .as_chunks::<5>()
+        .0
+        .iter()
+        .take(40)
+        .enumerate()
+        .map(line);
     let mut basket = Basket::new(Currency::USD, lines.collect());
     if let Some(manual_amount) = bytes.first() {
         basket.manual.push(ManualDiscount {

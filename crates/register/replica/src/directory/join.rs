@@ -300,7 +300,7 @@ mod tests {
             let taken = |left: usize| left.checked_sub(1);
             let left = self
                 .left
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, taken);
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, taken);
             left.map(drop).map_err(|_| DiskError {
                 action: "move",
                 file: file.to_owned(),

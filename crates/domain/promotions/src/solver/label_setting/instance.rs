@@ -495,15 +495,16 @@ impl Instance {
         for place in &self.different {
             let rules = &self.offers[*place];
             let sets = &state[rules.at..rules.end];
-            let forgets =
-                |set: &[i64]| set[LAST_TITLE_WORD] != 0 && set[LAST_TITLE_WORD] != kind.title + 1;
-            if !sets.chunks_exact(OPEN_WORDS).any(forgets) {
+            let forgets = |set: &[i64; OPEN_WORDS]| {
+                set[LAST_TITLE_WORD] != 0 && set[LAST_TITLE_WORD] != kind.title + 1
+            };
+            if !sets.as_chunks::<OPEN_WORDS>().0.iter().any(forgets) {
                 continue;
             }
 
             let before = rules.digest(state);
             let sets = &mut state[rules.at..rules.end];
-            for set in sets.chunks_exact_mut(OPEN_WORDS) {
+            for set in sets.as_chunks_mut::<OPEN_WORDS>().0 {
                 if set[LAST_TITLE_WORD] != kind.title + 1 {
                     set[LAST_TITLE_WORD] = 0;
                 }
@@ -541,7 +542,7 @@ impl Instance {
             let OfferKind::Different { tiers, .. } = &rules.kind else {
                 continue;
             };
-            for set in state[rules.at..rules.end].chunks_exact(OPEN_WORDS) {
+            for set in state[rules.at..rules.end].as_chunks::<OPEN_WORDS>().0 {
                 let titles = usize::try_from(set[TITLES_WORD]).unwrap_or(0);
                 if titles > 0 {
                     more += distinct_set_discount(tiers, titles, set[VALUE_WORD])?;
@@ -722,17 +723,19 @@ impl OfferModel {
             }
             OfferKind::Different { tiers, .. } => {
                 let sets = &state[self.at..self.end];
-                let worth = sets
-                    .chunks_exact(OPEN_WORDS)
-                    .map(|set| match set[TITLES_WORD] {
-                        0 => 0,
-                        count_so_far => {
-                            let count_so_far = usize::try_from(count_so_far).unwrap_or(0);
-                            let reached = (count_so_far..=count_so_far + titles)
-                                .filter_map(|n| tier_of(tiers, n));
-                            distinct_set_bound(reached, count_so_far as i64, set[VALUE_WORD])
-                        }
-                    });
+                let worth =
+                    sets.as_chunks::<OPEN_WORDS>()
+                        .0
+                        .iter()
+                        .map(|set| match set[TITLES_WORD] {
+                            0 => 0,
+                            count_so_far => {
+                                let count_so_far = usize::try_from(count_so_far).unwrap_or(0);
+                                let reached = (count_so_far..=count_so_far + titles)
+                                    .filter_map(|n| tier_of(tiers, n));
+                                distinct_set_bound(reached, count_so_far as i64, set[VALUE_WORD])
+                            }
+                        });
                 worth.sum()
             }
         }
@@ -796,8 +799,8 @@ fn different_choices(
     titles_max: i64,
     choices: &mut Vec<Choice>,
 ) {
-    let mut before: Option<&[i64]> = None;
-    for (open, set) in sets.chunks_exact(OPEN_WORDS).enumerate() {
+    let mut before = None;
+    for (open, set) in sets.as_chunks::<OPEN_WORDS>().0.iter().enumerate() {
         let has_it = set[LAST_TITLE_WORD] == kind.title + 1 || set[TITLE_MASK_WORD] & kind.bit != 0;
         if !has_it && before != Some(set) && set[TITLES_WORD] < titles_max {
             let open = open as u16;
