@@ -67,7 +67,7 @@ async fn a_session_and_its_changes_survive_the_serving_lane() {
     post_price(
         &browser,
         "14.44",
-        &jiff::Zoned::now()
+        &jiff::ZonedDateTime::now()
             .date()
             .saturating_add(jiff::Span::new().days(9))
             .to_string(),

@@ -7,7 +7,7 @@ use hq::{
     AccessScope, AlertChannel, AlertDestination, HqTokenRequest, OperatorAccount, OperatorRole,
 };
 use itertools::{Itertools, iproduct};
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
 use office::widgets::Tint;
@@ -48,7 +48,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
     ]
 }
 
-fn page(cx: &Cx, body: Markup) -> PageResult {
+fn page(cx: &Cx, body: Html) -> PageResult {
     let title = t!(cx, "nav-admin");
     let body = html! {
         .tabs { @for (path, label) in TABS { (cx.page_tab(path, label)) } }
@@ -57,12 +57,12 @@ fn page(cx: &Cx, body: Markup) -> PageResult {
     cx.page_with_header(&title, html! { h1 { (title) } }, body)
 }
 
-fn post_form(cx: &Cx, fields: impl Render, button: &'static str) -> Markup {
+fn post_form(cx: &Cx, fields: impl ToHtml, button: &'static str) -> Html {
     html! { .pad { (form::post_here(cx, html! { (fields) (form::buttons(cx, button, "")) })) } }
 }
 
 /// Renders a list beside the form that adds to it.
-fn list_page(cx: &Cx, table: &DataTable<'_>, action: &'static str, fields: Markup) -> PageResult {
+fn list_page(cx: &Cx, table: &DataTable<'_>, action: &'static str, fields: Html) -> PageResult {
     page(
         cx,
         html! { .two { .card { (table) } (cx.card(action, post_form(cx, fields, action))) } },
@@ -72,7 +72,7 @@ fn list_page(cx: &Cx, table: &DataTable<'_>, action: &'static str, fields: Marku
 pub(crate) fn secret_page(
     cx: &Cx,
     title: String,
-    hint: Markup,
+    hint: Html,
     secret: &str,
     back: &str,
 ) -> PageResult {
@@ -87,7 +87,7 @@ pub(crate) fn secret_page(
     cx.page(title, body)
 }
 
-fn region_field(cx: &Cx) -> OfficeResult<impl Render> {
+fn region_field(cx: &Cx) -> OfficeResult<impl ToHtml> {
     let stores = wait(head_office(cx).stores_in(hq::PublishScope::Chain))?;
     let mut regions = std::collections::BTreeMap::from_iter(
         stores.into_iter().map(|it| (it.region.clone(), it.region)),
@@ -187,7 +187,7 @@ fn add_user(cx: &Cx) -> PageResult {
     secret_page(cx, title, hint, &added.totp_secret, "/admin")
 }
 
-pub(crate) fn qr_code(text: &str, label: &str) -> OfficeResult<Markup> {
+pub(crate) fn qr_code(text: &str, label: &str) -> OfficeResult<Html> {
     let code = qrcodegen::QrCode::encode_text(text, qrcodegen::QrCodeEcc::Medium)
         .map_err(OfficeError::unavailable)?;
     let modules = iproduct!(0..code.size(), 0..code.size());

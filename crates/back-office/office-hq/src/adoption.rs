@@ -3,7 +3,7 @@
 use admin::AdminCommand;
 use catalog::RecordSection;
 use hq::PublishScope;
-use maud::{Markup, html};
+use maud::{Html, html};
 use office::widgets::list_row;
 use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
@@ -33,10 +33,10 @@ fn pages(section: RecordSection) -> (&'static str, &'static str, Permit) {
     }
 }
 
-pub(crate) fn list(cx: &Cx, section: RecordSection) -> OfficeResult<Markup> {
+pub(crate) fn list(cx: &Cx, section: RecordSection) -> OfficeResult<Html> {
     let (list, page, permit) = pages(section);
     if cx.is_one_store() || (section == RecordSection::Employees && !cx.may(permit)) {
-        return Ok(Markup::default());
+        return Ok(Html::default());
     }
 
     let records = cx.records()?;
@@ -47,7 +47,7 @@ pub(crate) fn list(cx: &Cx, section: RecordSection) -> OfficeResult<Markup> {
         _ => !records.items.contains_key(&it.id.as_str().into()),
     });
     if found.is_empty() {
-        return Ok(Markup::default());
+        return Ok(Html::default());
     }
 
     let stores = stores_in_scope(cx)?;

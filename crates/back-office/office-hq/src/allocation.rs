@@ -2,7 +2,7 @@
 
 use catalog::RecordId;
 use hq::{AllocationRequest, PublishScope};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::StockTransfer;
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
@@ -49,7 +49,7 @@ fn allocate(cx: &Cx) -> OfficeResult<Option<Vec<StockTransfer>>> {
     cx.attempt("warehouse", transfers)
 }
 
-fn preview(cx: &Cx, transfers: &[StockTransfer]) -> OfficeResult<Markup> {
+fn preview(cx: &Cx, transfers: &[StockTransfer]) -> OfficeResult<Html> {
     let records = cx.records()?;
     let mut table = DataTable::new(cx, "allocation", "stock-transfers")
         .paged()

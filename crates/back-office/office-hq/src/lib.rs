@@ -219,7 +219,7 @@ impl office::host::SiteHost for ChainOffice {
         wait(self.hq.exchange_photos(request)).map(drop)
     }
 
-    fn local_promotions(&self, cx: &Cx) -> OfficeResult<maud::Markup> {
+    fn local_promotions(&self, cx: &Cx) -> OfficeResult<maud::Html> {
         publishing::local_promotions(cx)
     }
 
@@ -227,7 +227,7 @@ impl office::host::SiteHost for ChainOffice {
         &self,
         cx: &Cx,
         section: catalog::RecordSection,
-    ) -> OfficeResult<maud::Markup> {
+    ) -> OfficeResult<maud::Html> {
         adoption::list(cx, section)
     }
 

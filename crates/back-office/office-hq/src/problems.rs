@@ -2,7 +2,7 @@
 
 use hq::{AlertCause, ScopeStore};
 use ledger::{ExceptionRecord, Settlement};
-use maud::{Markup, html};
+use maud::{Html, html};
 use office::pages::attention::AttentionItem;
 use office::table::{DataCell, DataTable};
 use office::widgets::{Tint, list, list_row, mark};
@@ -15,7 +15,7 @@ pub(crate) fn describe(cx: &Cx, store: &ScopeStore, record: &ExceptionRecord) ->
     AttentionItem::exception(cx, record, store.currency.parse().unwrap_or(cx.currency()))
 }
 
-pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup> {
+pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Html> {
     let title = "nav-attention";
     let mut table = DataTable::new(cx, "problems", title)
         .paged()

@@ -6,7 +6,7 @@ use hq::{
     PublicationSummary, PublishScope, PublishedChange, ScopeStore,
 };
 use itertools::Itertools;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::{Tint, icon_row, tag};
 use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
@@ -49,7 +49,7 @@ fn stage_label(cx: &Cx, stage: EffectStage) -> (Tint, String) {
 }
 
 /// Returns a publication's state, and a progress bar unless it has ended.
-fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Markup) {
+fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Html) {
     if listed.summary.is_withdrawn {
         return (Tint::Plain, t!(cx, "publishing-withdrawn"), html! {});
     }
@@ -145,7 +145,7 @@ fn byline(cx: &Cx, count: u64, author: &str, at_ms: u64) -> String {
 }
 
 /// Renders Today's card with the latest publications.
-pub(crate) fn rollouts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
+pub(crate) fn rollouts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Html> {
     let latest = publications(cx, stores, u64::MAX, 0..ROLLOUTS_SHOWN)?;
     let body = html! {
         @for listed in &latest {
@@ -164,7 +164,7 @@ pub(crate) fn rollouts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
 }
 
 /// Renders a link to each region and store within the scope that has been sent promotions of its own.
-pub(crate) fn local_promotions(cx: &Cx) -> OfficeResult<Markup> {
+pub(crate) fn local_promotions(cx: &Cx) -> OfficeResult<Html> {
     let stores = stores_in_scope(cx)?;
     let visible = overlapping(cx, &stores);
     let mut found = wait(head_office(cx).local_promotions(crate::now_ms()))?;
@@ -257,7 +257,7 @@ fn history(cx: &Cx) -> PageResult {
     )
 }
 
-fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> OfficeResult<Markup> {
+fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> OfficeResult<Html> {
     let records = cx.records()?;
     let mut table = DataTable::new(cx, "changes", "publishing-changes")
         .paged()
@@ -281,10 +281,10 @@ fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> OfficeResult<Markup> {
             cell(after, before),
         ]);
     }
-    Ok(table.render())
+    Ok(table.to_html())
 }
 
-fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> Markup {
+fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> Html {
     let describe = |kept: &KeptValue| {
         let source = match &kept.scope {
             Some(scope) => t!(
@@ -316,7 +316,7 @@ fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> 
             DataCell::tag(tint, &status).note(&kept),
         ]);
     }
-    table.render()
+    table.to_html()
 }
 
 fn view(cx: &Cx) -> PageResult {

@@ -8,7 +8,7 @@ use hq::{
 use hq_http::EnrollmentCode;
 use itertools::Itertools;
 use ledger::StoreId;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use model::{BusinessDay, LaneContactState};
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
@@ -41,7 +41,7 @@ pub(crate) fn store_url(cx: &Cx, store: StoreId) -> String {
     cx.link_to("/stores/view", &store.to_string())
 }
 
-pub(crate) fn add_button(cx: &Cx) -> Markup {
+pub(crate) fn add_button(cx: &Cx) -> Html {
     html! {
         @if cx.may(Permit::Manage) {
             (cx.main_button("/stores/new", Icon::Plus, "stores-add"))
@@ -112,7 +112,7 @@ fn condition(cx: &Cx, standing: &StoreStanding) -> (Tint, String) {
     (tint, t!(cx, label))
 }
 
-fn grid_table(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
+fn grid_table(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Html> {
     let standings = wait(standings::check(head_office(cx), stores, last_day(cx)))?;
     let mut table = DataTable::new(cx, "stores", "nav-stores")
         .paged()
@@ -143,7 +143,7 @@ fn grid_table(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
             ),
         ]);
     }
-    Ok(table.render())
+    Ok(table.to_html())
 }
 
 fn grid(cx: &Cx) -> PageResult {
@@ -183,13 +183,13 @@ fn grid(cx: &Cx) -> PageResult {
             .legend { @for id in [Complete, Partial, Missing, Closed].map(status_id) { span.row { span.day-mark.(id) {} (t!(cx, id)) } } }
             #results { (grid_table(cx, &cx.current_page(shown.cloned()))?) }
         }
-        (form::filters(cx, &["tab", "q"], last.render()))
+        (form::filters(cx, &["tab", "q"], last.to_html()))
         small { (t!(cx, "stores-complete-hint")) }
     };
     cx.page_with_actions("nav-stores", add_button(cx), body)
 }
 
-fn days_card(cx: &Cx, standing: &StoreStanding) -> Markup {
+fn days_card(cx: &Cx, standing: &StoreStanding) -> Html {
     let title = t!(cx, "stores-days", count = GRID_DAYS);
     let mut table = DataTable::new(cx, "days", &title)
         .column("stores-day")
@@ -215,7 +215,7 @@ fn days_card(cx: &Cx, standing: &StoreStanding) -> Markup {
     cx.card(&title, table)
 }
 
-fn enrollment_card(cx: &Cx, store: &ScopeStore) -> Markup {
+fn enrollment_card(cx: &Cx, store: &ScopeStore) -> Html {
     let url = |path| cx.link_to(path, cx.param("id"));
     let body = html! {
         .pad.stack {
@@ -290,7 +290,7 @@ fn view(cx: &Cx) -> PageResult {
     )
 }
 
-fn region_field(cx: &Cx, region: &str) -> impl Render {
+fn region_field(cx: &Cx, region: &str) -> impl ToHtml {
     field(cx, "region", "stores-region")
         .value(region)
         .hint("stores-region-hint")

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hq::{Completeness, ScopeStore};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::BusinessDay;
 use office::pages::{attention, today};
 use office::table::{DataCell, DataTable};
@@ -92,7 +92,7 @@ fn page(cx: &Cx) -> PageResult {
 }
 
 /// Describes the recent outage during which a store sold the most.
-fn outage_notice(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
+fn outage_notice(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Html> {
     let filter = cx.filter(cx.site.today, cx.site.today);
     let mut outages =
         cx.report(|db| reports::outages(db, &filter, RowRange::first(OUTAGES_COMPARED)))?;
@@ -184,7 +184,7 @@ fn combined_days(
 }
 
 /// Compares the regions, or the stores if there is only one region. Each currency has a row of its own.
-fn breakdown(cx: &Cx, stores: &[ScopeStore], standings: &Standings) -> OfficeResult<Markup> {
+fn breakdown(cx: &Cx, stores: &[ScopeStore], standings: &Standings) -> OfficeResult<Html> {
     let by_region = stores.iter().any(|it| it.region != stores[0].region);
     let (group, kind, title, column) = if by_region {
         (

@@ -4,7 +4,7 @@ use api::{ChangeReply, Request};
 use catalog::Record;
 use itertools::{Itertools, chain};
 use ledger::ReplacedRecord;
-use maud::{Markup, html};
+use maud::{Html, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::{Tint, list_row, mark};
 use office::{
@@ -86,7 +86,7 @@ fn more(cx: &Cx, total: usize, named: usize) -> Option<String> {
     (total > named).then(|| t!(cx, "changes-more", count = total - named))
 }
 
-fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange) -> Markup {
+fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange) -> Html {
     let first = change
         .records
         .iter()

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use api::{EnteredBuyer, InvoiceFormat, ReceiptInvoices, request};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::Invoice;
 use office::form::{self, field, hidden};
 use office::table::{DataCell, DataTable};
@@ -147,7 +147,7 @@ fn page(cx: &Cx) -> PageResult {
     cx.page(t!(cx, "invoice-of-receipt", receipt = cx.param("id")), body)
 }
 
-fn buyer_fields(cx: &Cx, found: &ReceiptInvoices) -> Markup {
+fn buyer_fields(cx: &Cx, found: &ReceiptInvoices) -> Html {
     let buyer = &found.buyer;
     let label = if found.is_refund {
         "invoice-issue-credit-note"
@@ -164,7 +164,7 @@ fn buyer_fields(cx: &Cx, found: &ReceiptInvoices) -> Markup {
     }
 }
 
-fn actions(cx: &Cx, invoice: &Invoice, found: &ReceiptInvoices) -> Markup {
+fn actions(cx: &Cx, invoice: &Invoice, found: &ReceiptInvoices) -> Html {
     let pdf = cx.url(
         FILE_PATH,
         &[("id", &invoice.receipt), ("number", &invoice.number)],

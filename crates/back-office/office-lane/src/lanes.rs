@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::{LaneView, Request, request};
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use model::{BusinessDay, LaneContactState};
 use office::host::LanesHost;
 use office::pages::lanes::LaneOverview;
@@ -167,7 +167,7 @@ fn details(cx: &Cx) -> PageResult {
     )
 }
 
-fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
+fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Html> {
     let office = lane_office(cx);
     let view = office.view()?;
     let cursors = office.follower.file.cursors()?;
@@ -203,7 +203,7 @@ fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
     })
 }
 
-fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<impl Render> {
+fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<impl ToHtml> {
     let sets = lane_office(cx).read(|store| store.change_sets_of(lane))?;
     let records = cx.records()?;
     let mut table = DataTable::new(cx, "changes", "lanes-changes")

@@ -283,11 +283,11 @@ impl office::host::SiteHost for LaneOffice {
         self.ask(cx, request::KeepPhoto { file })
     }
 
-    fn local_promotions(&self, _: &Cx) -> OfficeResult<maud::Markup> {
+    fn local_promotions(&self, _: &Cx) -> OfficeResult<maud::Html> {
         Ok(maud::html! {})
     }
 
-    fn added_in_stores(&self, _: &Cx, _: catalog::RecordSection) -> OfficeResult<maud::Markup> {
+    fn added_in_stores(&self, _: &Cx, _: catalog::RecordSection) -> OfficeResult<maud::Html> {
         Ok(maud::html! {})
     }
 

@@ -1,6 +1,6 @@
 //! The timeline of the store's lanes, drawn from their flight recordings.
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use model::ModeKind;
 use office::widgets::{Tint, list_row};
 use office::{Cx, KIOSK_COOKIE, PageResult, t};
@@ -52,7 +52,7 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
             hx-select="#timeline" hx-sync="this:drop" {
             .stack #timeline {
                 @if bundle.has_gaps(&window) { (cx.notice(Tint::Warn, "timeline-gaps")) }
-                section.card.pad { (PreEscaped(chart.to_html())) }
+                section.card.pad { (Html::from_already_escaped(chart.to_html())) }
                 section.card.list { @for number in bundle.members(&window) { (summary(cx, &bundle, number, &window)) } }
             }
         }
@@ -61,7 +61,7 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
 }
 
 /// Returns a text description of one lane's row in the chart.
-fn summary(cx: &Cx, bundle: &FlightBundle, number: u32, window: &FlightPeriod) -> Markup {
+fn summary(cx: &Cx, bundle: &FlightBundle, number: u32, window: &FlightPeriod) -> Html {
     let note = bundle.lane(number).map(|lane| {
         let periods = lane.running(window, &|status| status.mode != ModeKind::Connected);
         let seconds = periods.iter().map(|it| it.end - it.start).sum::<u64>() / 1000;

@@ -1,7 +1,7 @@
 //! Charts as inline SVG. Horizontal positions are percentages, so a chart fills any width without scaling its
 //! text.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::Cx;
 
@@ -23,7 +23,7 @@ pub struct ChartBar {
 }
 
 /// Renders a bar chart. `scale` is the number of value units per unit on the axis, such as 100 for cents.
-pub fn bars(cx: &Cx, description: &str, bars: &[ChartBar], scale: i64) -> Markup {
+pub fn bars(cx: &Cx, description: &str, bars: &[ChartBar], scale: i64) -> Html {
     let values = || bars.iter().flat_map(|bar| [bar.value, bar.past]);
     let top = values().fold(scale.max(1), i64::max) as f64;
     let bottom = values().fold(0, i64::min) as f64;
@@ -87,12 +87,12 @@ fn axis_label(cx: &Cx, units: f64) -> String {
 }
 
 /// Renders the key to a bar chart's two colors.
-pub fn legend(now: &str, past: &str) -> Markup {
+pub fn legend(now: &str, past: &str) -> Html {
     html! { p.legend { span.key {} (now) span.key.past {} (past) } }
 }
 
 /// Renders a small decorative chart whose last third is emphasized.
-pub fn sparkline(values: &[i64]) -> Markup {
+pub fn sparkline(values: &[i64]) -> Html {
     let top = values.iter().copied().fold(1, i64::max) as f64;
     html! {
         svg.spark width=(values.len() * 6) height="16" aria-hidden="true" {

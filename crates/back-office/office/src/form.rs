@@ -6,7 +6,7 @@
 use std::fmt::Display;
 
 use admin::{AdminCommand, AdminRefusal, AdminRequest};
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use model::BusinessDay;
 use money::{Money, Quantity, Unit};
 
@@ -243,7 +243,7 @@ impl Cx {
 }
 
 /// Renders the hidden field that makes each copy of a form unique. Every form that posts must contain it.
-pub fn nonce() -> Markup {
+pub fn nonce() -> Html {
     let bytes = random_bytes::<16>().expect("the operating system provides randomness");
     hidden("_form", &hex::encode(bytes))
 }
@@ -254,23 +254,23 @@ pub fn random_bytes<const N: usize>() -> OfficeResult<[u8; N]> {
     Ok(bytes)
 }
 
-pub fn hidden(name: &str, value: &str) -> Markup {
+pub fn hidden(name: &str, value: &str) -> Html {
     html! { input type="hidden" name=(name) value=(value); }
 }
 
 /// Renders a form whose fields are stacked vertically. `url` comes from [`Cx::url`].
-pub fn post(url: &str, body: Markup) -> Markup {
+pub fn post(url: &str, body: Html) -> Html {
     html! { form.form method="post" action=(url) novalidate { (nonce()) (body) } }
 }
 
 /// Like [`post`], for a form that posts to the current page.
-pub fn post_here(cx: &Cx, body: Markup) -> Markup {
+pub fn post_here(cx: &Cx, body: Html) -> Html {
     post(&cx.own_url(), body)
 }
 
 impl Cx {
     /// Renders a small button that posts to `url`, with the current page as `back`.
-    pub fn action_button(&self, url: &str, label: impl Label) -> Markup {
+    pub fn action_button(&self, url: &str, label: impl Label) -> Html {
         html! {
             form.inline method="post" action=(url) {
                 (nonce())
@@ -281,26 +281,26 @@ impl Cx {
     }
 
     /// Renders an [`Cx::action_button`] that reverts a change.
-    pub fn undo_button(&self, change: &str, label: impl Label) -> Markup {
+    pub fn undo_button(&self, change: &str, label: impl Label) -> Html {
         self.action_button(&self.link_with("/undo", "change", change), label)
     }
 
     /// Renders a page that consists of one form, which posts to the same address.
-    pub fn form_page(&self, title: impl Label, fields: Markup) -> PageResult {
+    pub fn form_page(&self, title: impl Label, fields: Html) -> PageResult {
         let form = post_here(self, fields);
         self.page(title, html! { .card.pad { (form) } })
     }
 }
 
 /// Like [`post`], for a form that contains a file.
-pub fn upload(url: &str, body: Markup) -> Markup {
+pub fn upload(url: &str, body: Html) -> Html {
     html! {
         form.form method="post" action=(url) enctype="multipart/form-data" novalidate { (nonce()) (body) }
     }
 }
 
 /// Renders a form's main button, and a Cancel link unless `cancel_url` is empty.
-pub fn buttons(cx: &Cx, label: impl Label, cancel_url: &str) -> Markup {
+pub fn buttons(cx: &Cx, label: impl Label, cancel_url: &str) -> Html {
     html! {
         .row.wrap {
             button.btn.go { (label.localize(cx)) }
@@ -310,7 +310,7 @@ pub fn buttons(cx: &Cx, label: impl Label, cancel_url: &str) -> Markup {
 }
 
 /// Renders a row of filters that reloads the page. It keeps the scope and the parameters named in `keep`.
-pub fn filters(cx: &Cx, keep: &[&str], body: Markup) -> Markup {
+pub fn filters(cx: &Cx, keep: &[&str], body: Html) -> Html {
     html! {
         form.filters action=(cx.path) {
             (kept(cx, keep)) (body) button.btn { (t!(cx, "form-apply")) }
@@ -319,7 +319,7 @@ pub fn filters(cx: &Cx, keep: &[&str], body: Markup) -> Markup {
 }
 
 /// Renders a search box for the parameter `q`. Typing replaces the page's `#results` element.
-pub fn search(cx: &Cx, placeholder: impl Label, keep: &[&str]) -> Markup {
+pub fn search(cx: &Cx, placeholder: impl Label, keep: &[&str]) -> Html {
     let placeholder = placeholder.localize(cx);
     html! {
         form.search role="search" action=(cx.path) hx-get=(cx.path) hx-trigger="input delay:150ms"
@@ -332,7 +332,7 @@ pub fn search(cx: &Cx, placeholder: impl Label, keep: &[&str]) -> Markup {
     }
 }
 
-pub(crate) fn kept(cx: &Cx, names: &[&str]) -> Markup {
+pub(crate) fn kept(cx: &Cx, names: &[&str]) -> Html {
     let names = names.iter().chain(&["scope"]).filter(|name| cx.has(name));
     html! { @for name in names { (hidden(name, cx.param(name))) } }
 }
@@ -453,8 +453,14 @@ impl FormField<'_> {
     }
 }
 
-impl Render for FormField<'_> {
-    fn render(&self) -> Markup {
+impl ToHtml for FormField<'_> {
+    fn append_html_to(&self, output: &mut maud::Output) {
+        output.push(self.render());
+    }
+}
+
+impl FormField<'_> {
+    fn render(&self) -> Html {
         let FormField { id, name, .. } = self;
         let value = self.current();
         let error = self.cx.error(name);

@@ -67,9 +67,9 @@ requests! {
         /// Stores a photo, so that a change can give it to an item.
         fn keep_photo(file: catalog::PhotoFile) -> (), Permit::Catalog;
         /// Lists the promotions that run in only a part of the scope.
-        fn local_promotions() -> maud::Markup, Access::STORES;
+        fn local_promotions() -> maud::Html, Access::STORES;
         /// Lists the items or employees that match the search, and that only one of the scope's stores has.
-        fn added_in_stores(section: catalog::RecordSection) -> maud::Markup, Permit::View;
+        fn added_in_stores(section: catalog::RecordSection) -> maud::Html, Permit::View;
         /// Returns the items that single stores of the scope sell under each code. A lane returns nothing.
         fn items_in_stores(codes: Vec<ItemCode>) -> BTreeMap<ItemCode, Vec<Item>>, Permit::Catalog;
         /// Returns those of some records that single stores of the scope have written. A lane returns nothing.

@@ -1,7 +1,7 @@
 //! The frame around every page: navigation, confirmations, errors and the user's preferences.
 
 use i18n::Language;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use reports::ReportScope;
 
 use crate::cx::TOAST_COOKIE;
@@ -97,7 +97,7 @@ impl Section {
         path.split('/').nth(1) == Some(&self.0[1..])
     }
 
-    fn link(&self, cx: &Cx) -> Markup {
+    fn link(&self, cx: &Cx) -> Html {
         let count = (self.0 == "/attention").then(|| crate::pages::attention::count(cx));
         html! {
             a.scan-link[self.0 == "/scan"] href=(cx.link(self.0)) aria-current=[self.contains(&cx.path).then_some("page")] {
@@ -114,18 +114,13 @@ fn sections(cx: &Cx) -> impl Iterator<Item = &'static Section> {
 
 impl Cx {
     /// Renders a page with the navigation and a heading.
-    pub fn page(&self, title: impl Label, body: Markup) -> PageResult {
+    pub fn page(&self, title: impl Label, body: Html) -> PageResult {
         self.page_with_actions(title, html! {}, body)
     }
 
     /// Renders a page with the navigation. `actions` appears to the right of the title. The children of `body`
     /// are stacked with a gap. A page below a section gets a link back to it.
-    pub fn page_with_actions(
-        &self,
-        title: impl Label,
-        actions: Markup,
-        body: Markup,
-    ) -> PageResult {
+    pub fn page_with_actions(&self, title: impl Label, actions: Html, body: Html) -> PageResult {
         let title = title.localize(self);
         let parent = sections(self).find(|it| it.contains(&self.path) && it.0 != self.path);
         let header = html! {
@@ -141,7 +136,7 @@ impl Cx {
     }
 
     /// Like [`Cx::page`], with a custom header that contains the `h1`.
-    pub fn page_with_header(&self, title: impl Label, header: Markup, body: Markup) -> PageResult {
+    pub fn page_with_header(&self, title: impl Label, header: Html, body: Html) -> PageResult {
         let more = Section("/more", "nav-more", Icon::Ellipsis, Permit::View);
         let frame = html! {
             .app {
@@ -166,7 +161,7 @@ impl Cx {
     }
 
     /// Renders a single centered card without navigation, as for signing in.
-    pub fn plain_page(&self, title: &str, body: Markup) -> PageResult {
+    pub fn plain_page(&self, title: &str, body: Html) -> PageResult {
         let frame = html! {
             main.alone #main { .card.pad.stack { h1 { (title) } (error_summary(self, &body)) (body) } }
         };
@@ -182,7 +177,7 @@ impl Cx {
     }
 }
 
-fn kiosk_button(cx: &Cx) -> Markup {
+fn kiosk_button(cx: &Cx) -> Html {
     html! {
         @if cx.cookie(KIOSK_COOKIE).is_some() {
             form.kiosk method="post" action="/sign-out" { button.btn { (icon(Icon::X)) (t!(cx, "nav-close-kiosk")) } }
@@ -191,15 +186,20 @@ fn kiosk_button(cx: &Cx) -> Markup {
 }
 
 /// Renders the errors that no field in `body` shows.
-fn error_summary(cx: &Cx, body: &Markup) -> Markup {
+fn error_summary(cx: &Cx, body: &Html) -> Html {
     let errors = cx.errors.borrow();
+    if errors.is_empty() {
+        return Html::default();
+    }
+
+    let body = body.clone().into_string();
     let unseen = errors
         .iter()
-        .filter(|(_, text)| !body.0.contains(&html! { (text) }.0));
+        .filter(|(_, text)| !body.contains(&html! { (text) }.into_string()));
     html! { @for (_, text) in unseen { div role="alert" { (cx.notice(Tint::Stop, text)) } } }
 }
 
-fn document(cx: &Cx, title: &str, frame: Markup) -> PageReply {
+fn document(cx: &Cx, title: &str, frame: Html) -> PageReply {
     let toast = cx.pending_toast();
     let reply = PageReply::html(html! {
         (DOCTYPE)
@@ -227,7 +227,7 @@ fn document(cx: &Cx, title: &str, frame: Markup) -> PageReply {
     }
 }
 
-fn head(title: &str) -> Markup {
+fn head(title: &str) -> Html {
     html! {
         meta charset="utf-8";
         meta name="viewport" content="width=device-width, initial-scale=1, viewport-fit=cover";
@@ -237,7 +237,7 @@ fn head(title: &str) -> Markup {
     }
 }
 
-fn site_badge(cx: &Cx) -> Markup {
+fn site_badge(cx: &Cx) -> Html {
     let connected = cx.site.connected;
     let count = cx.site.expected;
     let status = if cx.site.is_head_office {
@@ -267,7 +267,7 @@ fn site_badge(cx: &Cx) -> Markup {
     }
 }
 
-fn user_badge(cx: &Cx) -> Markup {
+fn user_badge(cx: &Cx) -> Html {
     let words = cx.viewer.name.split_whitespace().take(2);
     let initials = String::from_iter(words.filter_map(|word| word.chars().next()));
     html! {

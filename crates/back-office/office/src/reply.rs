@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use maud::Markup;
+use maud::Html;
 
 pub type OfficeResult<T> = Result<T, OfficeError>;
 pub type PageResult = OfficeResult<PageReply>;
@@ -85,7 +85,7 @@ impl PageReply {
     }
 
     /// Returns HTML without the layout, such as a fragment for htmx.
-    pub fn html(markup: Markup) -> PageReply {
+    pub fn html(markup: Html) -> PageReply {
         PageReply::bytes("text/html; charset=utf-8", markup.into_string())
     }
 

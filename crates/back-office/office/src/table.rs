@@ -7,7 +7,7 @@ use std::fmt::Display;
 
 use catalog::Locale;
 use itertools::chain;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use model::BusinessDay;
 use money::{Currency, Money, Quantity};
 use reports::accounting::escape_formula;
@@ -51,18 +51,18 @@ impl Cx {
 /// A value as it is shown, and as it is exported.
 #[derive(Clone, Default)]
 pub struct DataCell {
-    shown: Markup,
+    shown: Html,
     exported: String,
 }
 
 impl DataCell {
-    pub fn new(shown: Markup, exported: impl Display) -> DataCell {
+    pub fn new(shown: Html, exported: impl Display) -> DataCell {
         let exported = exported.to_string();
         DataCell { shown, exported }
     }
 
     pub fn text(text: impl Display) -> DataCell {
-        DataCell::new(text.to_string().render(), text)
+        DataCell::new(text.to_string().to_html(), text)
     }
 
     pub fn label(cx: &Cx, label: impl Label) -> DataCell {
@@ -74,7 +74,7 @@ impl DataCell {
     }
 
     pub fn number(cx: &Cx, number: impl Display) -> DataCell {
-        DataCell::new(cx.number(&number).render(), number)
+        DataCell::new(cx.number(&number).to_html(), number)
     }
 
     /// The currency is shown only if it is not the site's.
@@ -85,33 +85,33 @@ impl DataCell {
     fn amount(money: Money, locale: Locale, own: Currency) -> DataCell {
         let currency = money.currency();
         if currency == own {
-            return DataCell::new(grouping(locale).format_amount(money).render(), money);
+            return DataCell::new(grouping(locale).format_amount(money).to_html(), money);
         }
 
         let shown = format!("{} {currency}", locale.format_amount(money));
-        DataCell::new(shown.render(), format!("{money} {currency}"))
+        DataCell::new(shown.to_html(), format!("{money} {currency}"))
     }
 
     pub fn quantity(cx: &Cx, quantity: Quantity) -> DataCell {
         DataCell::new(
-            cx.quantity(quantity).render(),
+            cx.quantity(quantity).to_html(),
             quantity.milli() as f64 / 1000.0,
         )
     }
 
     pub fn percent(cx: &Cx, part: i64, whole: i64) -> DataCell {
         DataCell::new(
-            cx.percent(part, whole).render(),
+            cx.percent(part, whole).to_html(),
             percentage(part, whole).unwrap_or_default(),
         )
     }
 
     pub fn day(cx: &Cx, day: BusinessDay) -> DataCell {
-        DataCell::new(cx.date(day).render(), day)
+        DataCell::new(cx.date(day).to_html(), day)
     }
 
     pub fn time(cx: &Cx, unix_ms: u64) -> DataCell {
-        DataCell::new(cx.when(unix_ms).render(), cx.local(unix_ms))
+        DataCell::new(cx.when(unix_ms).to_html(), cx.local(unix_ms))
     }
 
     pub fn link(mut self, url: &str) -> DataCell {
@@ -229,7 +229,7 @@ impl<'a> DataTable<'a> {
         Ok(PageReply::csv(&name, body))
     }
 
-    fn render_rows(&self, rows: &[Vec<DataCell>]) -> Markup {
+    fn render_rows(&self, rows: &[Vec<DataCell>]) -> Html {
         html! {
             @for row in rows {
                 tr {
@@ -242,12 +242,18 @@ impl<'a> DataTable<'a> {
     }
 }
 
-impl Render for DataTable<'_> {
-    fn render(&self) -> Markup {
+impl ToHtml for DataTable<'_> {
+    fn append_html_to(&self, output: &mut maud::Output) {
+        output.push(self.render());
+    }
+}
+
+impl DataTable<'_> {
+    fn render(&self) -> Html {
         let cx = self.cx;
         if cx.param("csv") == self.name {
             cx.export.replace(Some(self.export()));
-            return Markup::default();
+            return Html::default();
         }
         if self.rows.is_empty() {
             return html! { p.empty { (self.empty) } };
@@ -280,7 +286,7 @@ impl Render for DataTable<'_> {
 }
 
 /// Renders links to the previous and the next value of the parameter `page`, which starts at 1.
-pub fn pager(cx: &Cx, has_more: bool) -> Markup {
+pub fn pager(cx: &Cx, has_more: bool) -> Html {
     let page = cx.page_number();
     let link = |page: usize, symbol, label: &str| {
         let url = cx.here(&[("page", &page.to_string())]);

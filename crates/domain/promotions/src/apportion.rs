@@ -5,7 +5,7 @@ use smallvec::SmallVec;
 use crate::RemainderRule;
 
 /// The discounts allocated to a group of identical units, as (discount per unit, number of units) pairs.
-pub(crate) type Allocation = SmallVec<[(i64, i64); 2]>;
+pub(crate) type Allocation = SmallVec<(i64, i64), 2>;
 
 /// A group of identical units that receives part of a discount.
 #[derive(Clone, Copy, Debug)]
@@ -185,8 +185,7 @@ fn absorb_remainder(share: &Share, parts: &mut Allocation, rest: &mut i128) {
 }
 
 fn pieces(pieces: [(i64, i64); 2]) -> Allocation {
-    let [first, second] = pieces.map(|(_, count)| usize::from(count > 0));
-    Allocation::from_buf_and_len([pieces[1 - first], pieces[1]], first + second)
+    pieces.into_iter().filter(|(_, count)| *count > 0).collect()
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use itertools::Itertools;
 use money::{Money, Rate, Rounding};
-use smallvec::smallvec;
+use smallvec::SmallVec;
 
 use crate::apportion::{Share, apportion};
 use crate::book::{
@@ -807,7 +807,7 @@ fn apply_set(
         (Discount::PerUnit(discounts), SpreadOver::Reward) if total == whole => discounts
             .iter()
             .zip(&shares)
-            .map(|(off, share)| smallvec![((*off).min(share.headroom), 1)])
+            .map(|(off, share)| SmallVec::from([((*off).min(share.headroom), 1)]))
             .collect(),
         _ => apportion(total, &shares, entrant.compiled.remainder_rule),
     };

@@ -27,7 +27,7 @@ pub(crate) struct Cell {
     /// The minimum unit price.
     pub floor: i64,
     /// The discounts on one unit, as (promotion index, amount), in ascending order.
-    pub discounts: SmallVec<[(usize, i64); 2]>,
+    pub discounts: SmallVec<(usize, i64), 2>,
     /// Whether its units are pieces rather than a weight.
     pub is_piece: bool,
     /// Whether a higher-priority promotion has already taken these units.
@@ -52,7 +52,7 @@ impl Cell {
     pub fn with_discount(&self, promotion: usize, off: i64, count: i64) -> Cell {
         let mut cell = Cell {
             count,
-            discounts: SmallVec::from_slice(&self.discounts),
+            discounts: SmallVec::from(&self.discounts[..]),
             ..*self
         };
         cell.apply_discount(promotion, off);

@@ -121,7 +121,7 @@ fn generate() -> Result<OwnCertificate, rcgen::Error> {
     let generated = rcgen::generate_simple_self_signed(names)?;
     Ok(OwnCertificate {
         certificate_pem: generated.cert.pem(),
-        key_pem: generated.key_pair.serialize_pem(),
+        key_pem: generated.signing_key.serialize_pem(),
     })
 }
 

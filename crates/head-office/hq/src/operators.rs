@@ -9,7 +9,7 @@ use std::str::FromStr;
 
 use admin::{Actor, Permit};
 use argon2::Argon2;
-use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
+use argon2::password_hash::{PasswordHasher, PasswordVerifier, phc::PasswordHash};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -99,8 +99,8 @@ impl OperatorPassword {
             );
         }
         let failed = |error| HqError::Invalid(format!("the password cannot be hashed: {error}"));
-        let salt = SaltString::encode_b64(&salt).map_err(failed)?;
-        let hash = Argon2::default().hash_password(password.as_bytes(), &salt);
+
+        let hash = Argon2::default().hash_password_with_salt(password.as_bytes(), &salt);
         Ok(OperatorPassword(hash.map_err(failed)?.to_string()))
     }
 

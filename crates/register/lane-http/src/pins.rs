@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
+use argon2::password_hash::{PasswordHasher, PasswordVerifier, phc::PasswordHash};
 use argon2::{Algorithm, Argon2, Params, Version};
 use catalog::Employee;
 use model::Pin;
@@ -27,9 +27,8 @@ fn argon2() -> Argon2<'static> {
 
 /// Hashes a PIN and returns the hash as a PHC string.
 pub fn hash(pin: &str, random: &dyn Random) -> String {
-    let salt = SaltString::encode_b64(&random.next_id()).expect("sixteen bytes are a salt");
     argon2()
-        .hash_password(pin.as_bytes(), &salt)
+        .hash_password_with_salt(pin.as_bytes(), &random.next_id())
         .expect("the parameters are valid")
         .to_string()
 }

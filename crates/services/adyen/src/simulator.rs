@@ -8,7 +8,7 @@ use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
 
 use devices::nexo::{PaymentScript, Simulator};
-use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, KeyPair};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use serde_json::{Value, json};
@@ -30,8 +30,7 @@ pub fn start_simulated_terminal(
 /// The root certificate and the key that a merchant's terminals share.
 pub struct SimulatedAccount {
     pub config: AdyenConfig,
-    root: rcgen::Certificate,
-    root_key: KeyPair,
+    root: CertifiedIssuer<'static, KeyPair>,
 }
 
 impl SimulatedAccount {
@@ -39,7 +38,7 @@ impl SimulatedAccount {
         let root_key = KeyPair::generate().map_err(io::Error::other)?;
         let mut root = CertificateParams::default();
         root.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        let root = root.self_signed(&root_key).map_err(io::Error::other)?;
+        let root = CertifiedIssuer::self_signed(root, root_key).map_err(io::Error::other)?;
 
         let config = AdyenConfig {
             key_identifier: "simulator".to_owned(),
@@ -47,11 +46,7 @@ impl SimulatedAccount {
             passphrase: format!("{:032x}", u128::from_be_bytes(random_bytes()?)),
             root_certificate: root.pem(),
         };
-        Ok(SimulatedAccount {
-            config,
-            root,
-            root_key,
-        })
+        Ok(SimulatedAccount { config, root })
     }
 
     pub fn start_terminal(
@@ -82,7 +77,7 @@ fn generate_tls_config(
         DnType::CommonName,
         format!("{name}.test.terminal.adyen.com"),
     );
-    let leaf = leaf.signed_by(&key, &account.root, &account.root_key)?;
+    let leaf = leaf.signed_by(&key, &account.root)?;
     let tls = ServerConfig::builder_with_provider(Arc::new(
         rustls::crypto::aws_lc_rs::default_provider(),
     ))

@@ -23,10 +23,10 @@ const XML_DEPTH_MAX: usize = 64;
 /// A step through an XML document. Elements are named without their namespace.
 #[derive(Clone, Copy)]
 pub enum Node<'a> {
-    Start(&'a [u8], Attributes<'a>),
+    Start(&'a str, Attributes<'a>),
     /// A piece of an element's text.
     Text(&'a str),
-    End(&'a [u8]),
+    End(&'a str),
 }
 
 #[derive(Clone, Copy)]
@@ -38,7 +38,7 @@ impl Attributes<'_> {
         let mut all = self.0.attributes();
         let mut all = all.with_checks(false).map_while(Result::ok);
 
-        let found = all.find(|it| it.key.local_name().as_ref() == name.as_bytes())?;
+        let found = all.find(|it| it.key.local_name().as_ref() == name)?;
         let value = found.normalized_value(XmlVersion::Implicit1_0).ok()?;
         Some(value.into_owned())
     }
@@ -109,11 +109,11 @@ impl<'a> Archive<'a> {
                     depth = depth.checked_sub(1)?;
                     visit(Node::End(tag.local_name().as_ref()))?;
                 }
-                Event::Text(text) => visit(Node::Text(&text.xml10_content().ok()?))?,
-                Event::CData(text) => visit(Node::Text(&text.xml10_content().ok()?))?,
+                Event::Text(text) => visit(Node::Text(&text.xml10_content()))?,
+                Event::CData(text) => visit(Node::Text(&text.xml10_content()))?,
                 Event::GeneralRef(entity) => match entity.resolve_char_ref().ok()? {
                     Some(character) => visit(Node::Text(character.encode_utf8(&mut [0; 4])))?,
-                    None => visit(Node::Text(resolve_xml_entity(&entity.decode().ok()?)?))?,
+                    None => visit(Node::Text(resolve_xml_entity(&entity)?))?,
                 },
                 Event::Eof => return (depth == 0).then_some(()),
                 _ => {}

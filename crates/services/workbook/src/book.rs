@@ -33,12 +33,12 @@ impl Book {
         let mut items_id = None;
         archive.read(archive.find(&path)?, OTHER_XML_BYTES_MAX, |node| {
             match node {
-                Node::Start(b"workbookPr", it)
+                Node::Start("workbookPr", it)
                     if matches!(it.get("date1904").as_deref(), Some("1" | "true")) =>
                 {
                     epoch = EPOCH_1904;
                 }
-                Node::Start(b"sheet", it) => {
+                Node::Start("sheet", it) => {
                     first_id.get_or_insert(it.get("id")?);
                     if ITEM_SHEET_NAMES.contains(&it.get("name")?.as_str()) {
                         items_id.get_or_insert(it.get("id")?);
@@ -88,7 +88,7 @@ fn follow_relationship(
 
     let mut target = None;
     archive.read(part, OTHER_XML_BYTES_MAX, |node| {
-        if let Node::Start(b"Relationship", attributes) = node
+        if let Node::Start("Relationship", attributes) = node
             && is_wanted(attributes)
         {
             target = attributes.get("Target");
@@ -111,14 +111,14 @@ fn read_formats(archive: &mut Archive<'_>, part: usize) -> Option<Vec<NumberForm
 
     archive.read(part, OTHER_XML_BYTES_MAX, |node| {
         match node {
-            Node::Start(b"numFmt", it) => {
+            Node::Start("numFmt", it) => {
                 if let Some((id, code)) = format_id(it).zip(it.get("formatCode")) {
                     custom.insert(id, NumberFormat::parse(&code));
                 }
             }
-            Node::Start(b"cellXfs", _) => is_cell_style = true,
-            Node::End(b"cellXfs") => is_cell_style = false,
-            Node::Start(b"xf", it) if is_cell_style => {
+            Node::Start("cellXfs", _) => is_cell_style = true,
+            Node::End("cellXfs") => is_cell_style = false,
+            Node::Start("xf", it) if is_cell_style => {
                 let id = format_id(it).unwrap_or(0);
                 formats.push(
                     custom

@@ -49,18 +49,18 @@ fn read_sheet(file: &[u8]) -> Option<String> {
 
     archive.read(book.sheet, SHEET_BYTES_MAX, |node| {
         match (node, &mut table) {
-            (Node::Start(b"sheetData", _), None) => table = Some(Table::default()),
-            (Node::Start(b"row", attributes), Some(_)) => {
+            (Node::Start("sheetData", _), None) => table = Some(Table::default()),
+            (Node::Start("row", attributes), Some(_)) => {
                 if let Some(number) = attributes.get("r") {
                     cell.row = parse_row(&number)?;
                 }
             }
-            (Node::End(b"row"), Some(_)) => {
+            (Node::End("row"), Some(_)) => {
                 cell.row = cell.row.checked_add(1)?;
                 cell.column = 0;
             }
-            (Node::Start(b"c", attributes), Some(_)) => cell.start(attributes)?,
-            (Node::End(b"c"), Some(table)) => {
+            (Node::Start("c", attributes), Some(_)) => cell.start(attributes)?,
+            (Node::End("c"), Some(table)) => {
                 table.set(cell.row, cell.column, &cell.text(&value.take(), &book)?)?;
                 cell.column = cell.column.checked_add(1)?;
             }

@@ -23,15 +23,15 @@ impl TextReader {
     /// Fails if the text becomes too long.
     pub fn visit(&mut self, node: Node<'_>) -> Option<()> {
         match node {
-            Node::Start(b"rPh", _) => self.is_phonetic = true,
-            Node::End(b"rPh") => self.is_phonetic = false,
-            Node::Start(name @ (b"t" | b"v"), attributes) if !self.is_phonetic => {
+            Node::Start("rPh", _) => self.is_phonetic = true,
+            Node::End("rPh") => self.is_phonetic = false,
+            Node::Start(name @ ("t" | "v"), attributes) if !self.is_phonetic => {
                 self.keeps_space =
-                    name == b"v" || attributes.get("space").as_deref() == Some("preserve");
+                    name == "v" || attributes.get("space").as_deref() == Some("preserve");
                 self.run = Some(String::new());
             }
             // An inline text replaces the value, which some programs write as well.
-            Node::Start(b"is", _) => self.text.clear(),
+            Node::Start("is", _) => self.text.clear(),
             Node::Text(piece) => {
                 if let Some(run) = &mut self.run {
                     if self.text.len() + run.len() + piece.len() > CELL_BYTES_MAX {
@@ -40,7 +40,7 @@ impl TextReader {
                     run.push_str(piece);
                 }
             }
-            Node::End(b"t" | b"v") => {
+            Node::End("t" | "v") => {
                 let run = self.run.take().unwrap_or_default();
                 let run = if self.keeps_space {
                     &run
@@ -97,7 +97,7 @@ impl SharedTexts {
         let mut text = TextReader::default();
 
         archive.read(part, SHARED_TEXT_BYTES_MAX, |node| {
-            if let Node::End(b"si") = node {
+            if let Node::End("si") = node {
                 shared.all += &text.take();
                 shared.ends.push(u32::try_from(shared.all.len()).ok()?);
             }

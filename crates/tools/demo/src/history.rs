@@ -143,12 +143,12 @@ impl Shopkeeper {
         // Leave time for the last sale and for counting the drawers.
         let end = jiff::Timestamp::now() - 5.minutes();
         let end_ms = end.as_millisecond().unsigned_abs();
-        let today = end.to_zoned(self.store.zone.clone()).date();
+        let today = end.to_zoned_datetime(self.store.zone.clone()).date();
         for ago in (0..=days).rev() {
             let date = today - i64::from(ago).days();
             let opens = date
                 .at(OPENS_AT_HOUR, 0, 0, 0)
-                .to_zoned(self.store.zone.clone())?;
+                .to_zoned_datetime(self.store.zone.clone())?;
             let opens_ms = opens.timestamp().as_millisecond().unsigned_abs();
             if opens_ms > end_ms {
                 break;

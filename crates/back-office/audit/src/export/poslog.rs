@@ -46,7 +46,7 @@ pub struct PosLog {
 impl PosLog {
     pub fn begin() -> PosLog {
         let mut document = PosLog {
-            xml: Writer::new_with_indent(Vec::new(), b' ', 1),
+            xml: Writer::new_with_indent(Vec::new(), ' ', 1),
             ancestors: Vec::new(),
         };
         document.emit(Xml::Decl(BytesDecl::new("1.0", Some("UTF-8"), None)));

@@ -7,8 +7,8 @@ use std::error::Error;
 use std::sync::Arc;
 
 use rcgen::{
-    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa,
-    KeyPair, KeyUsagePurpose, NameConstraints, date_time_ymd,
+    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose,
+    GeneralSubtree, IsCa, KeyPair, KeyUsagePurpose, NameConstraints, date_time_ymd,
 };
 use rustls::ServerConfig;
 use rustls::crypto::aws_lc_rs;
@@ -73,7 +73,7 @@ impl StoreCertificates {
             permitted_subtrees: vec![GeneralSubtree::DnsName(name.clone())],
             excluded_subtrees: Vec::new(),
         });
-        let authority = params.self_signed(&authority_key)?;
+        let authority = CertifiedIssuer::self_signed(params, authority_key)?;
         let mut yearly = Vec::new();
         for (serial, year) in (1_u64..).zip(first_year..=last_year) {
             let mut params = valid_during(CertificateParams::new([name.clone()])?, year, year);
@@ -82,7 +82,7 @@ impl StoreCertificates {
             params.is_ca = IsCa::ExplicitNoCa;
             params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
             params.use_authority_key_identifier_extension = true;
-            yearly.push(params.signed_by(&key, &authority, &authority_key)?.pem());
+            yearly.push(params.signed_by(&key, &authority)?.pem());
         }
         Ok(StoreCertificates {
             name,

@@ -117,7 +117,7 @@ fn poll(office: &LaneOffice, call: AccessCall, is_overdue: bool) -> OfficeResult
     };
     let view = office.view()?;
     let now = jiff::Timestamp::from_millisecond(view.now.unix_ms.cast_signed()).unwrap_or_default();
-    let year = i32::from(now.to_zoned(jiff::tz::TimeZone::UTC).year());
+    let year = i32::from(now.to_zoned_datetime(jiff::tz::TimeZone::UTC).year());
     // Unreadable certificates are replaced, like missing ones.
     let held = plan
         .certificates

@@ -2,7 +2,7 @@
 
 use api::ApprovalStop;
 use lane::{AccessCall, AccessReply, OFFICE_SESSION_MS};
-use maud::{Markup, html};
+use maud::{Html, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::Tint;
 use office::{
@@ -40,7 +40,7 @@ fn certificates(cx: &Cx) -> OfficeResult<StoreCertificates> {
     held.ok_or(OfficeError::NotFound)
 }
 
-fn steps(cx: &Cx, ids: &[&str]) -> Markup {
+fn steps(cx: &Cx, ids: &[&str]) -> Html {
     html! { @for id in ids { li { (t!(cx, id)) } } }
 }
 
@@ -177,7 +177,7 @@ fn show_failure(cx: &Cx, stop: ApprovalStop) -> PageResult {
     Ok(pairing_page(cx, body)?.with_status(status))
 }
 
-fn pairing_page(cx: &Cx, body: Markup) -> PageResult {
+fn pairing_page(cx: &Cx, body: Html) -> PageResult {
     if cx.is_htmx() {
         return Ok(PageReply::html(body));
     }
@@ -246,7 +246,7 @@ fn devices(cx: &Cx) -> PageResult {
     cx.page("nav-devices", body)
 }
 
-fn trust_card(cx: &Cx) -> Markup {
+fn trust_card(cx: &Cx) -> Html {
     let body = html! { .pad.stack {
         p { (t!(cx, "access-trust-text")) }
         .row { (cx.button("/devices/authority.crt", Icon::ShieldCheck, "access-trust-download")) }

@@ -7,7 +7,7 @@ mod liabilities;
 use itertools::Itertools;
 use jiff::civil::Date;
 use ledger::StoreBooks;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::BusinessDay;
 use money::Money;
 use reports::RowRange;
@@ -52,7 +52,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
 }
 
 /// Renders one of the section's main pages, with its tabs.
-fn section(cx: &Cx, actions: Markup, body: Markup) -> PageResult {
+fn section(cx: &Cx, actions: Html, body: Html) -> PageResult {
     let title = t!(cx, "nav-accounting");
     let body = html! {
         .tabs { (cx.page_tab("/accounting", "accounting-entries"))

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::ExceptionRecord;
-use maud::{Markup, html};
+use maud::{Html, html};
 use money::Money;
 use reports::{CashCountRow, RowRange, TrailCriteria, TrailRow};
 
@@ -285,7 +285,7 @@ fn cost_increases(cx: &Cx, stock: &SiteStock, reviewed_ms: u64) -> Option<Attent
     })
 }
 
-fn mark(item: &AttentionItem) -> Markup {
+fn mark(item: &AttentionItem) -> Html {
     widgets::mark(
         if item.is_urgent {
             Tint::Warn
@@ -297,7 +297,7 @@ fn mark(item: &AttentionItem) -> Markup {
 }
 
 /// Renders items as a short list of links, for use inside a card.
-fn list(cx: &Cx, items: &[AttentionItem]) -> Markup {
+fn list(cx: &Cx, items: &[AttentionItem]) -> Html {
     let inbox = cx.link("/attention");
     html! {
         .list.brief {
@@ -313,7 +313,7 @@ fn list(cx: &Cx, items: &[AttentionItem]) -> Markup {
 }
 
 /// Renders the most important items under a heading, for the Today page.
-pub fn today_section(cx: &Cx) -> OfficeResult<Markup> {
+pub fn today_section(cx: &Cx) -> OfficeResult<Html> {
     let items = all(cx)?;
     Ok(html! {
         section.card {
@@ -356,7 +356,7 @@ fn for_window(items: Vec<AttentionItem>) -> PageResult {
     Ok(PageReply::bytes(JSON, json))
 }
 
-fn row(cx: &Cx, item: &AttentionItem) -> Markup {
+fn row(cx: &Cx, item: &AttentionItem) -> Html {
     html! {
         div {
             (mark(item))

@@ -1,7 +1,7 @@
 //! The store's last backup, on the Registers and Today pages.
 
 use api::DestinationStatus;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::widgets::{Tint, icon_row, tag};
 use crate::{Cx, Icon, OfficeResult, t};
@@ -14,12 +14,12 @@ fn summary(cx: &Cx, last: Option<model::LocalTime>) -> String {
 }
 
 /// Returns a warning if the store has gone three days without a backup.
-pub(crate) fn warning(cx: &Cx) -> OfficeResult<Markup> {
+pub(crate) fn warning(cx: &Cx) -> OfficeResult<Html> {
     let is_overdue = cx.backups()?.is_some_and(|it| it.is_overdue);
     Ok(html! { @if is_overdue { (cx.notice(Tint::Warn, "backup-overdue")) } })
 }
 
-fn destination_row(cx: &Cx, row: &DestinationStatus) -> Markup {
+fn destination_row(cx: &Cx, row: &DestinationStatus) -> Html {
     let mut notes = vec![row.lane_name.clone(), summary(cx, row.last)];
     notes.extend(row.problem.as_deref().map(i18n::without_details));
     let (tint, symbol) = match row.problem {
@@ -35,7 +35,7 @@ fn destination_row(cx: &Cx, row: &DestinationStatus) -> Markup {
     )
 }
 
-pub(crate) fn section(cx: &Cx) -> OfficeResult<Markup> {
+pub(crate) fn section(cx: &Cx) -> OfficeResult<Html> {
     let Some(status) = cx.backups()? else {
         return Ok(html! {});
     };

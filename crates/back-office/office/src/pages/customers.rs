@@ -9,7 +9,7 @@ mod edit;
 use catalog::{Customer, CustomerField, CustomerId, RecordId, Tier};
 use itertools::Itertools;
 use ledger::CustomerRecord;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{BearerCode, StoreId};
 use money::Money;
 use reports::{ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
@@ -171,7 +171,7 @@ fn purchases(cx: &Cx, file: &CustomerFile, limit: usize) -> OfficeResult<Vec<Rec
     cx.report(|db| reports::receipts(db, &filter, &criteria, RowRange::first(limit)))
 }
 
-fn details(cx: &Cx, file: &CustomerFile) -> Markup {
+fn details(cx: &Cx, file: &CustomerFile) -> Html {
     let customer = &file.customer;
     let mut facts = vec![(
         t!(cx, "customers-number"),

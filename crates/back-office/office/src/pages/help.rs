@@ -5,7 +5,7 @@
 
 use std::sync::OnceLock;
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
 use crate::{Cx, OfficeError, PageReply, PageResult, PageRoute, Permit};
@@ -57,7 +57,7 @@ fn split_title(content: &[u8]) -> Option<(&str, &str)> {
     text.strip_prefix("# ")?.split_once('\n')
 }
 
-fn contents(cx: &Cx) -> Markup {
+fn contents(cx: &Cx) -> Html {
     html! {
         .card.pad.cols.manual lang="en" {
             @for (path, content) in manual() {
@@ -69,7 +69,7 @@ fn contents(cx: &Cx) -> Markup {
     }
 }
 
-fn render(cx: &Cx, page: &str, markdown: &str) -> Markup {
+fn render(cx: &Cx, page: &str, markdown: &str) -> Html {
     let mut events = Vec::new();
     let mut is_in_plain_link = false;
 
@@ -95,7 +95,7 @@ fn render(cx: &Cx, page: &str, markdown: &str) -> Markup {
 
     let mut text = String::new();
     pulldown_cmark::html::push_html(&mut text, events.into_iter());
-    PreEscaped(text)
+    Html::from_already_escaped(text)
 }
 
 /// Returns the anchor that mdBook gives a heading.

@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use catalog::{Item, ItemCode, RecordId, TaxCategory, TaxId};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SiteRecords, t};
 
@@ -72,7 +72,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
 }
 
 /// Renders an item's picture, its linked name, its code and its department.
-pub fn item_cell(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
+pub fn item_cell(cx: &Cx, records: &SiteRecords, item: &Item) -> Html {
     html! {
         .item {
             (picture(cx, item))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::Settings;
 use itertools::Itertools;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use model::{BusinessDay, LaneContactState, LaneId};
 use reports::{OutageReportRow, OutageSubject, RowRange};
 use wire::LaneFault;
@@ -66,7 +66,7 @@ impl LaneOverview {
         }
     }
 
-    pub fn status_tag(&self, cx: &Cx) -> Markup {
+    pub fn status_tag(&self, cx: &Cx) -> Html {
         let tint = match self.state {
             _ if self.has_problem() => Tint::Warn,
             LaneContactState::Running => Tint::Good,
@@ -121,7 +121,7 @@ fn page(cx: &Cx) -> PageResult {
 }
 
 /// Offers to go back while a release is on trial, and to resume updates afterward. Both change the setting.
-fn release_card(cx: &Cx, lanes: &[LaneOverview]) -> Markup {
+fn release_card(cx: &Cx, lanes: &[LaneOverview]) -> Html {
     let chosen = cx.site.settings.release.as_str();
     let previous = lanes
         .iter()
@@ -145,7 +145,7 @@ fn release_card(cx: &Cx, lanes: &[LaneOverview]) -> Markup {
     html! { section.card.pad.stack { p { (text) } @if cx.may(Permit::Settings) { (post(&url, fields)) } } }
 }
 
-fn lane_row(cx: &Cx, lane: &LaneOverview) -> Markup {
+fn lane_row(cx: &Cx, lane: &LaneOverview) -> Html {
     const DAY_MS: u64 = 86_400_000;
     let status = &lane.release_status;
     let age_days =
@@ -247,7 +247,7 @@ fn outcome(cx: &Cx, outage: &OutageReportRow, is_complete: bool) -> String {
     }
 }
 
-fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
+fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Html> {
     let filter = cx.filter(first, cx.site.today);
     let outages = cx.report(|db| reports::outages(db, &filter, cx.row_range()))?;
     let mut table = DataTable::new(cx, "outages", "lanes-outages").paged();
@@ -278,7 +278,7 @@ fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
         let day = cx.local(outage.from_ms).business_day();
 
         let cells = [
-            DataCell::new(cx.short_date(day).render(), day),
+            DataCell::new(cx.short_date(day).to_html(), day),
             DataCell::new(html! { b { (headline) } }, format!("{headline}. {outcome}"))
                 .note(&outcome),
             length.unwrap_or_default(),
@@ -286,11 +286,11 @@ fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
         ];
         table.row(store.into_iter().chain(cells));
     }
-    Ok(table.render())
+    Ok(table.to_html())
 }
 
 /// Renders a card for each of the longest outages of a store's day.
-pub fn outage_cards(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
+pub fn outage_cards(cx: &Cx, day: BusinessDay) -> OfficeResult<Html> {
     let filter = cx.filter(day, day);
     let mut outages = cx.report(|db| reports::outages(db, &filter, RowRange::first(50)))?;
     let length_ms = |it: &OutageReportRow| {

@@ -5,7 +5,7 @@ mod controls;
 pub(crate) mod period;
 pub(crate) mod sales;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use money::{Currency, Money};
 use reports::{ReportDb, ReportError, ReportFilter};
 
@@ -13,7 +13,7 @@ use crate::table::{DataCell, DataTable};
 use crate::{Cx, Icon, Label, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 use period::DaySpan;
 
-type Renderer = fn(&Selection<'_>) -> OfficeResult<Markup>;
+type Renderer = fn(&Selection<'_>) -> OfficeResult<Html>;
 
 /// The values of the parameter `by`, with their messages.
 const REPORTS: [(&str, &str, Renderer); 12] = [
@@ -148,7 +148,7 @@ fn page(cx: &Cx) -> PageResult {
     cx.page_with_actions("nav-reports", span.menu(cx), body)
 }
 
-fn other_reports(cx: &Cx) -> Markup {
+fn other_reports(cx: &Cx) -> Html {
     html! {
         .row.wrap {
             (cx.page_button("/stock/value", Icon::Package, "reports-stock"))

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use catalog::{Item, Permission, RecordId};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{StockOperation, StockTask};
 
 use super::items;
@@ -47,16 +47,16 @@ pub(crate) fn find(cx: &Cx, records: &SiteRecords) -> Option<FoundCode> {
 
 /// Renders the field for a code and the camera. The form keeps the parameter named `keep`. If the page
 /// `is_waiting` for a scan, the field has the focus and a camera that was in use starts again.
-pub(crate) fn scanner(cx: &Cx, keep: &str, is_waiting: bool) -> Markup {
+pub(crate) fn scanner(cx: &Cx, keep: &str, is_waiting: bool) -> Html {
     scanner_form(cx, form::kept(cx, &[keep]), "get", is_waiting)
 }
 
 /// Like [`scanner`], for a page on which each scan changes something.
-pub(crate) fn posting_scanner(cx: &Cx) -> Markup {
+pub(crate) fn posting_scanner(cx: &Cx) -> Html {
     scanner_form(cx, form::nonce(), "post", true)
 }
 
-fn scanner_form(cx: &Cx, hidden: Markup, method: &str, is_waiting: bool) -> Markup {
+fn scanner_form(cx: &Cx, hidden: Html, method: &str, is_waiting: bool) -> Html {
     let label = t!(cx, "scan-code");
     html! {
         form.scanner role="search" method=(method) action=(cx.path) data-resume[is_waiting && !cx.has("code")] {
@@ -84,10 +84,10 @@ fn shown_code(cx: &Cx) -> &str {
 }
 
 /// Lists the items whose names match the parameter `code`, or offers to create one.
-pub(crate) fn matches(cx: &Cx, records: &SiteRecords) -> Markup {
+pub(crate) fn matches(cx: &Cx, records: &SiteRecords) -> Html {
     let code = shown_code(cx);
     if code.is_empty() {
-        return Markup::default();
+        return Html::default();
     }
 
     let found = items::search(cx, records, code, MATCHES_MAX);
@@ -112,7 +112,7 @@ pub(crate) fn matches(cx: &Cx, records: &SiteRecords) -> Markup {
     }
 }
 
-pub(crate) fn heading(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
+pub(crate) fn heading(cx: &Cx, records: &SiteRecords, item: &Item) -> Html {
     html! { .scanned { (items::item_cell(cx, records, item)) } }
 }
 
@@ -158,7 +158,7 @@ fn page(cx: &Cx) -> PageResult {
     cx.page("nav-scan", body)
 }
 
-fn figures(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
+fn figures(cx: &Cx, item: &Item) -> OfficeResult<Html> {
     let stock = cx.stock_of(item)?;
     let on_hand = cx.level_of(item, stock.milli);
     let movements = cx
@@ -176,7 +176,7 @@ fn figures(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
     })
 }
 
-fn stock_form(cx: &Cx, found: &FoundCode, action: &str) -> OfficeResult<Markup> {
+fn stock_form(cx: &Cx, found: &FoundCode, action: &str) -> OfficeResult<Html> {
     let (label, button) = match action {
         "count" => ("stock-counted", "stock-post-count"),
         "receive" => ("stock-quantity", "stock-post-delivery"),

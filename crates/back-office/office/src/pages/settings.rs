@@ -8,7 +8,7 @@ mod taxes;
 use catalog::{Bitmap, Country, Record, SettingGroup as Group, Settings};
 use devices::PrintKind;
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 use strum::VariantArray;
 
@@ -228,7 +228,7 @@ fn edit(cx: &Cx) -> PageResult {
 }
 
 /// Offers to remove the sample data from setup, while the store has any.
-fn sample_data_card(cx: &Cx, records: &crate::SiteRecords) -> Markup {
+fn sample_data_card(cx: &Cx, records: &crate::SiteRecords) -> Html {
     let mut items = records.items.values().filter(|it| !it.archived);
     let has_samples = items.any(|it| it.selling.attributes.get(api::SAMPLE_ATTRIBUTE).is_some());
     html! {
@@ -242,7 +242,7 @@ fn sample_data_card(cx: &Cx, records: &crate::SiteRecords) -> Markup {
 }
 
 /// Shows the latest receipt as these settings would print it.
-fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
+fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Html> {
     cx.require(Permit::Customers)?;
     let first = days_before(cx.site.today, 7);
 

@@ -7,7 +7,7 @@ use admin::NO_PIN;
 use api::EmployeeEdit;
 use catalog::{Employee, RecordId, Reference, Role, fold_text};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
@@ -56,7 +56,7 @@ fn read_role(cx: &Cx, name: &str) -> Option<Role> {
     cx.read(name, "items-bad-choice", |text| text.parse().ok())
 }
 
-fn tabs(cx: &Cx) -> Markup {
+fn tabs(cx: &Cx) -> Html {
     html! {
         .tabs {
             (cx.page_tab("/staff", "staff-employees"))
@@ -151,7 +151,7 @@ fn edit_page(cx: &Cx) -> PageResult {
     cx.page_with_actions(title, activity, body)
 }
 
-fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
+fn access(cx: &Cx, one: &Employee) -> OfficeResult<Html> {
     let action =
         |path, what, label| cx.action_button(&cx.url(path, &[("id", &one.id.0), what]), label);
     let row =

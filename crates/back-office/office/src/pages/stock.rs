@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use api::StockTaskReply;
 use catalog::{EmployeeId, Item, ItemId, Permission, RecordId};
 use ledger::{StoreView, TableError};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{BusinessDay, StockTask, StockTransfer};
 use money::{Money, Quantity, UnitCost};
 use reports::{MovementCause, ReportDb, ReportError, ReportFilter, ReportScope, RowRange};
@@ -348,7 +348,7 @@ fn undo(cx: &Cx) -> PageResult {
 }
 
 /// Renders one of the section's main pages, with its tabs.
-fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
+fn section(cx: &Cx, records: &SiteRecords, body: Html) -> PageResult {
     let tabs = [
         ("/stock", Permit::View, "stock-on-hand"),
         ("/stock/orders", Permit::View, "orders-title"),

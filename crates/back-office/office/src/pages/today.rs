@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::BusinessDay;
 use reports::{ReceiptCriteria, RowRange, SalesGroup, SalesRanking, SalesRow};
 
@@ -76,18 +76,18 @@ fn select(cx: &Cx, day: BusinessDay) -> Selection<'_> {
     }
 }
 
-fn report_link(cx: &Cx, day: BusinessDay, by: &str, label: &str) -> Markup {
+fn report_link(cx: &Cx, day: BusinessDay, by: &str, label: &str) -> Html {
     html! { a href=(DaySpan::day(day).url(cx, "/reports", &[("by", by)])) { (t!(cx, label)) } }
 }
 
 /// Renders a row that ends with its net sales. It is a link unless `url` is empty.
-fn amount_row(url: &str, start: Markup, title: &str, note: Markup, net: String) -> Markup {
+fn amount_row(url: &str, start: Html, title: &str, note: Html, net: String) -> Html {
     let content = html! { (start) span.grow { (title) small { (note) } } b { (net) } };
     html! { @if url.is_empty() { div { (content) } } @else { a href=(url) { (content) } } }
 }
 
 /// Renders a day's net sales by hour, with its transactions, average sale and margin.
-pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
+pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Html> {
     let selection = select(cx, day);
     let (hours, totals, total) = selection.report(|db, filter| {
         let totals = reports::sales(db, &selection.span.filter(cx), SalesGroup::Total)?;
@@ -128,7 +128,7 @@ pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
 }
 
 /// Compares the hours that are over with the same hours a week earlier.
-fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) -> Markup {
+fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) -> Html {
     let cx = selection.cx;
     let day = selection.span.first;
 
@@ -161,7 +161,7 @@ fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) 
 }
 
 /// Renders the items with the highest net sales, and their stock.
-fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
+fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Html> {
     let selection = select(cx, day);
     let range = RowRange::first(BEST_SELLERS);
     let rows = sales::item_sales(&selection, SalesRanking::Net, range)?;
@@ -200,7 +200,7 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
 }
 
 /// Renders each lane's sales and latest cashier, and any fault that it has now.
-fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
+fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Html> {
     let selection = select(cx, day);
     let states = if day == cx.site.today {
         cx.lanes()?
@@ -259,7 +259,7 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
 }
 
 /// Renders whether a day was closed, and whether its receipts add up to the store's Z report.
-fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
+fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Html> {
     let selection = select(cx, day);
     let (total, closes) = selection.report(|db, filter| {
         let closes = reports::day_closes(db, &selection.span.filter(cx), RowRange::ALL)?;

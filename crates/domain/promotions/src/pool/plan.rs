@@ -35,7 +35,7 @@ impl PlannedSet {
                 .units
                 .iter()
                 .map(|&(cell, part)| (state.cells[cell].now, part));
-            return offer.total_discount(&priced.collect::<SmallVec<[_; 8]>>());
+            return offer.total_discount(&priced.collect::<SmallVec<_, 8>>());
         }
 
         let cell = &state.cells[self.units[0].0];

@@ -183,7 +183,7 @@ async fn a_supplied_certificate_is_served_but_not_pinned() {
     let certificate = dir.path().join("cert.pem");
     let key = dir.path().join("key.pem");
     std::fs::write(&certificate, supplied.cert.pem()).unwrap();
-    std::fs::write(&key, supplied.key_pair.serialize_pem()).unwrap();
+    std::fs::write(&key, supplied.signing_key.serialize_pem()).unwrap();
     let tls = TlsMode::Files { certificate, key };
     let office = TestHq::open_with(dir, |config| config.tls = tls).await;
     let code = office.issue_code(json!({ "name": "Corner" })).await;

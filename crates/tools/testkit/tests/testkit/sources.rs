@@ -97,7 +97,7 @@ fn operating_system_calls_belong_in_platform() {
 fn deterministic_crates_use_no_clocks_or_production_types() {
     let io = ["SystemTime", "Instant::now", "std::fs", "std::net"];
 
-    let impure = ["Timestamp::now", "Zoned::now", "HashMap", "HashSet"];
+    let impure = ["Timestamp::now", "ZonedDateTime::now", "HashMap", "HashSet"];
     for name in crate::dependencies::PURE {
         let group = if name == "wire" {
             "interfaces"

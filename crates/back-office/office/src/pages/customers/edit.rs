@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use api::request::{EraseCustomer, MergeCustomers, SaveCustomer};
 use catalog::{Customer, CustomerField, CustomerId, RecordId, Tier};
-use maud::{Markup, html};
+use maud::{Html, html};
 use parking_lot::Mutex;
 
 use super::{FIELDS, requested, search, tier_name, view_url};
@@ -38,7 +38,7 @@ fn is_flag(field: CustomerField) -> bool {
     matches!(field, CustomerField::Employee | CustomerField::OnAccount)
 }
 
-fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static str)) -> Markup {
+fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static str)) -> Html {
     let text = customer.field_text(which);
     let seen = format!("seen-{}", which.name());
     let input = field(cx, which.name(), label).value(&text);

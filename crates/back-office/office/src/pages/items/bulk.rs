@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Item, Record};
 use itertools::Itertools;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use money::{Money, Rate, Unit};
 
 use super::list::{self, FILTERS, ListedItem};
@@ -458,7 +458,7 @@ fn by_department<'a>(
     table
 }
 
-fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Markup {
+fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Html {
     let input = |name, label| field(cx, name, label).value(cx.param(name));
     let actions = cx.options(&ACTIONS);
     let mut endings = cx.options(&[("", "items-no-rounding")]);
@@ -499,7 +499,7 @@ fn table(
     records: &SiteRecords,
     change: &BulkChange,
     changed: &[(&ListedItem, Item)],
-) -> Markup {
+) -> Html {
     let mut table = DataTable::new(cx, "bulk-change", "items-preview")
         .column("items-item")
         .numeric("items-before")
@@ -525,7 +525,7 @@ fn table(
         table.row(cells);
     }
 
-    table.render()
+    table.to_html()
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use admin::AdminCommand;
 use catalog::{Category, CategoryDefaults, Reference};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form::{self, field};
 use crate::{Cx, OfficeError, OfficeResult, PageResult, SiteRecords, t};
@@ -70,7 +70,7 @@ fn requested(cx: &Cx, records: &SiteRecords) -> OfficeResult<Category> {
         .ok_or(OfficeError::NotFound)
 }
 
-fn defaults_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Markup {
+fn defaults_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Html {
     let own = records
         .settings
         .categories
@@ -104,7 +104,7 @@ fn defaults_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Markup 
 }
 
 /// Points out the items that lack some of their defaults, and offers to change them.
-fn exceptions_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Markup {
+fn exceptions_form(cx: &Cx, records: &SiteRecords, category: &Category) -> Html {
     let members = records.items.values().filter(|it| category.contains(it));
     let mut differing = members
         .filter_map(|it| admin::with_defaults(it, &records.settings.defaults_of(&it.category())));

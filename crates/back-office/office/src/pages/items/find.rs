@@ -8,7 +8,7 @@ use catalog::{
     RecordId, Reference, Relink, ScannedItem, Settings, StoreTag, TaxCategory, TaxId, fold_text,
 };
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 use parking_lot::Mutex;
 
 use crate::{Cx, PageReply, PageResult, SiteRecords, form};
@@ -120,7 +120,7 @@ pub(super) fn keep_first<T, K: Ord>(list: &mut Vec<T>, count: usize, key: impl F
 }
 
 /// Renders a field that takes a scanned code, or suggests items while a name is typed. See [`picked`].
-pub fn picker(cx: &Cx, name: &str, label: impl crate::Label) -> Markup {
+pub fn picker(cx: &Cx, name: &str, label: impl crate::Label) -> Html {
     let value = if cx.is_post { "" } else { cx.param(name) };
     html! {
         .picker data-suggest=(cx.link("/items/suggest")) {

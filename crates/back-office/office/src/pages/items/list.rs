@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use catalog::{Item, ItemId};
-use maud::{Markup, html};
+use maud::{Html, html};
 use money::Money;
 
 use super::find::{keep_first, look_up, matching_ids};
@@ -221,7 +221,7 @@ pub(super) fn save_price(cx: &Cx) -> PageResult {
     }
 }
 
-fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
+fn show(cx: &Cx, editing: &str, toast: Html) -> PageResult {
     if cx.has("csv") {
         return super::files::export(cx);
     }
@@ -257,7 +257,7 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
     cx.page_with_header("nav-items", header(cx, selection.tab_counts[0]), body)
 }
 
-fn header(cx: &Cx, count: usize) -> Markup {
+fn header(cx: &Cx, count: usize) -> Html {
     let common = html! {
         button.btn form="bulk" { (icon(Icon::ListChecks)) (t!(cx, "items-bulk")) }
         (cx.page_button("/items/import", Icon::Upload, "items-import"))
@@ -287,7 +287,7 @@ fn header(cx: &Cx, count: usize) -> Markup {
     }
 }
 
-fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
+fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Html {
     let current = cx.param("tab");
     let hint = t!(cx, "items-search");
     let chosen = catalog::Category::parse(cx.param("department"));
@@ -323,7 +323,7 @@ fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
     }
 }
 
-fn nothing_found(cx: &Cx, records: &SiteRecords) -> Markup {
+fn nothing_found(cx: &Cx, records: &SiteRecords) -> Html {
     let text = cx.param("q");
     let field = if text.contains(char::is_alphabetic) {
         "description"
@@ -340,7 +340,7 @@ fn nothing_found(cx: &Cx, records: &SiteRecords) -> Markup {
     }
 }
 
-fn footer(cx: &Cx, offset: usize, selection: &Selection) -> Markup {
+fn footer(cx: &Cx, offset: usize, selection: &Selection) -> Html {
     let [first, last, total] =
         [offset + 1, selection.items.len(), selection.total].map(|it| cx.number(it));
     html! {
@@ -363,7 +363,7 @@ struct ItemRows<'a> {
 }
 
 impl ItemRows<'_> {
-    fn table(&self, rows: &[ListedItem]) -> Markup {
+    fn table(&self, rows: &[ListedItem]) -> Html {
         let cx = self.cx;
         let offers = RunningOffers::new(cx, self.records);
 
@@ -391,7 +391,7 @@ impl ItemRows<'_> {
         }
     }
 
-    fn row(&self, row: &ListedItem, offer: Option<String>) -> Markup {
+    fn row(&self, row: &ListedItem, offer: Option<String>) -> Html {
         let cx = self.cx;
         let item = &*row.item;
         let stock = row.stock;
@@ -435,7 +435,7 @@ impl ItemRows<'_> {
         }
     }
 
-    fn price(&self, item: &Item, offer: Option<String>) -> Markup {
+    fn price(&self, item: &Item, offer: Option<String>) -> Html {
         let cx = self.cx;
         let amount = cx.price(item.exact_price());
         let url = list_url(cx, &item.id.0);
@@ -453,7 +453,7 @@ impl ItemRows<'_> {
 }
 
 /// Renders how long the stock will last.
-pub(super) fn supply(cx: &Cx, item: &Item, stock: ItemStock) -> Markup {
+pub(super) fn supply(cx: &Cx, item: &Item, stock: ItemStock) -> Html {
     let text = match stock.days_of_supply() {
         _ if stock.milli.is_some_and(|milli| milli <= 0) => t!(cx, "items-sold-out"),
         Some(..=0) => t!(cx, "items-under-a-day"),
@@ -466,7 +466,7 @@ pub(super) fn supply(cx: &Cx, item: &Item, stock: ItemStock) -> Markup {
     html! { @if is_short { (tag(Tint::Warn, &text)) } @else { (text) } }
 }
 
-pub(super) fn margin(cx: &Cx, margin: Option<UnitMargin>) -> Markup {
+pub(super) fn margin(cx: &Cx, margin: Option<UnitMargin>) -> Html {
     match margin {
         None => html! { "–" },
         Some(it) if it.profit < 0 => tag(Tint::Stop, &it.text(cx)),
@@ -475,7 +475,7 @@ pub(super) fn margin(cx: &Cx, margin: Option<UnitMargin>) -> Markup {
     }
 }
 
-fn price_input(cx: &Cx, item: &Item) -> Markup {
+fn price_input(cx: &Cx, item: &Item) -> Html {
     let old = cx.locale.format_decimal(item.exact_price());
     html! {
         s.soft.wide-only { (old) }
@@ -502,7 +502,7 @@ pub(super) fn cost_increase(cx: &Cx, stock: ItemStock) -> Option<String> {
     ))
 }
 
-fn editor(cx: &Cx, row: &ListedItem) -> Markup {
+fn editor(cx: &Cx, row: &ListedItem) -> Html {
     let url = list_url(cx, "");
     html! {
         form #price-editor method="post" action=(url) novalidate hx-post=(url) hx-target="#results" hx-swap="outerHTML" {

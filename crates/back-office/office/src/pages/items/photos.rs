@@ -2,13 +2,13 @@
 
 use api::images::{image_for_item, image_named, initials};
 use catalog::{Item, ItemPhoto, PhotoDigest, PhotoFile, Record};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{requested, view_url};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, form, t, widgets};
 
 /// Renders an item's picture, which screen readers skip.
-pub fn picture(cx: &Cx, item: &Item) -> Markup {
+pub fn picture(cx: &Cx, item: &Item) -> Html {
     // A photo that cannot be read is no reason to fail a page.
     let digest = cx.photo(&item.id).unwrap_or_default();
     html! {
@@ -34,7 +34,7 @@ pub(super) fn photo(cx: &Cx) -> PageResult {
 }
 
 /// Renders the buttons that change a photo. The script scales the chosen file down and submits it.
-pub(super) fn buttons(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
+pub(super) fn buttons(cx: &Cx, item: &Item) -> OfficeResult<Html> {
     let url = |remove| cx.url("/items/photo", &[("id", &item.id.0), ("remove", remove)]);
     let has_photo = cx.photo(&item.id)?.is_some();
     Ok(html! {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use admin::{AdminCommand, ItemFields};
 use catalog::{Item, ItemId, Record};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::BusinessDay;
 use money::{Money, Rounding, UnitCost, UnitPrice};
 
@@ -67,7 +67,7 @@ pub(super) fn read_price(cx: &Cx, item: &Item) -> Option<Item> {
 }
 
 /// Renders the choice between now, tomorrow and a date, which [`read_start`] reads.
-pub(super) fn start_fields(cx: &Cx) -> Markup {
+pub(super) fn start_fields(cx: &Cx) -> Html {
     let options = cx.options(&[
         ("", "items-now"),
         ("tomorrow", "items-tomorrow"),
@@ -148,7 +148,7 @@ pub(super) fn upcoming<'a>(
 }
 
 /// Renders a form that changes an item's price and then returns to `back_url`.
-pub fn price_form(cx: &Cx, item: &Item, back_url: &str) -> Markup {
+pub fn price_form(cx: &Cx, item: &Item, back_url: &str) -> Html {
     let price = field(cx, "price", t!(cx, "items-new-price") + &per_unit(item));
     let price = price
         .decimal()
@@ -201,7 +201,7 @@ pub(super) fn pending_notice(
     records: &SiteRecords,
     is_concerned: &dyn Fn(&Item) -> bool,
     message: &'static str,
-) -> Markup {
+) -> Html {
     let mut pending = records.scheduled.iter().flat_map(|change| &change.records);
     let is_shown = pending.any(|record| matches!(record, Record::Item(item) if is_concerned(item)));
 

@@ -3,7 +3,7 @@
 use admin::{AdminCommand, ItemFields, ProductFields};
 use catalog::{Item, Variant, fold_text};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{picture, requested, view_url};
 use crate::form::{self, field};
@@ -48,7 +48,7 @@ pub(super) fn option_values<'a>(variants: &[(&Item, &'a Variant)]) -> Vec<Vec<&'
     (0..count.unwrap_or(0)).map(values_at).collect()
 }
 
-pub(super) fn variants_card(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
+pub(super) fn variants_card(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Html> {
     let stock = cx.stock()?;
     let add = html! { @if cx.may(Permit::Catalog) {
         @if item.product().is_some() {
@@ -107,7 +107,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     cx.form_page("items-product", fields)
 }
 
-fn option_fields(cx: &Cx, variants: &[(&Item, &Variant)], number: usize) -> Markup {
+fn option_fields(cx: &Cx, variants: &[(&Item, &Variant)], number: usize) -> Html {
     let options = variants
         .iter()
         .filter_map(|(_, it)| it.options.get(number - 1));

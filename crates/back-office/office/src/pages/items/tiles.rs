@@ -2,7 +2,7 @@
 
 use api::TileCatalog;
 use catalog::{DepartmentId, Item, ItemId, Reference};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::widgets::icon;
 use crate::{Cx, Icon, PageResult, SiteRecords, form, t};
@@ -61,7 +61,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     cx.page("items-tiles", body)
 }
 
-fn tile(cx: &Cx, item: &Item, all: &[ItemId]) -> Markup {
+fn tile(cx: &Cx, item: &Item, all: &[ItemId]) -> Html {
     let buttons = [
         ("first", Icon::ChevronsLeft, "items-tile-first", all.first()),
         (

@@ -3,7 +3,7 @@
 use admin::{AdminCommand, ItemFields};
 use catalog::{Item, ItemId, Permission, Record, Variant, fold_text};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{StockOperation, StockTaskLine, WorksheetKind};
 
 use super::edit::code_text;
@@ -146,7 +146,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 }
 
 /// Renders one cell per variant. The last option, such as the size, runs along each row.
-fn variant_rows(cx: &Cx, product: &Product<'_>) -> OfficeResult<Markup> {
+fn variant_rows(cx: &Cx, product: &Product<'_>) -> OfficeResult<Html> {
     let stock = cx.stock()?;
     let row_name = |variant: &Variant| {
         let leading = variant
@@ -205,7 +205,7 @@ fn value_field(option: usize, value: &str) -> String {
     format!("value {option} {}", hex::encode(value))
 }
 
-fn name_fields(cx: &Cx, product: &Product<'_>) -> Markup {
+fn name_fields(cx: &Cx, product: &Product<'_>) -> Html {
     html! {
         (field(cx, "description", "items-name").value(product.name))
         @for (option, values) in option_values(&product.variants).into_iter().enumerate() {

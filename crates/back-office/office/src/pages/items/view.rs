@@ -2,7 +2,7 @@
 
 use catalog::{Item, ItemCode, Record, RecordId};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 use reports::{ReportFilter, TrailCriteria};
 
 use super::price::{self, UnitMargin};
@@ -50,7 +50,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     cx.page_with_actions(&item.description, actions, body)
 }
 
-fn overview(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
+fn overview(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Html> {
     let stock = cx.stock_of(item)?;
     let sales = list::recent_sales(cx, std::slice::from_ref(&item.id))?;
 
@@ -92,10 +92,10 @@ fn overview(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup>
     })
 }
 
-fn stock_by_store(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
+fn stock_by_store(cx: &Cx, item: &Item) -> OfficeResult<Html> {
     let levels = cx.stock_by_store(&item.id)?;
     if levels.is_empty() {
-        return Ok(Markup::default());
+        return Ok(Html::default());
     }
 
     let rows = html! {
@@ -110,7 +110,7 @@ fn stock_by_store(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
     Ok(cx.card("stock-by-store", rows))
 }
 
-fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
+fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Html {
     let upcoming = price::upcoming(records, std::slice::from_ref(&item.id));
     html! {
         .list {
@@ -127,7 +127,7 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
     }
 }
 
-fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
+fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Html {
     let in_store = item.can_be_labeled() && item.ean_codes().next().is_none();
     let in_store = in_store.then(|| format!("{:013}", item.id.in_store_code().0));
     let codes = item.codes.iter().map(ItemCode::to_printed).join(", ");

@@ -2,7 +2,7 @@
 
 use admin::AdminCommand;
 use catalog::{PromotionRecord, PromotionSection, Record};
-use maud::{Markup, html};
+use maud::{Html, html};
 use promotions::{Promotion, PromotionFile};
 
 use super::draft::{Draft, to_text};
@@ -30,7 +30,7 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
 }
 
 /// Renders the editor. `typed` is the promotion in a posted form, if that is valid.
-fn show(cx: &Cx, typed: Option<&Promotion>, estimate: Markup) -> PageResult {
+fn show(cx: &Cx, typed: Option<&Promotion>, estimate: Html) -> PageResult {
     let records = &cx.records()?;
     let id = cx.param("id");
     let offers = parsed(records);
@@ -80,7 +80,7 @@ fn show(cx: &Cx, typed: Option<&Promotion>, estimate: Markup) -> PageResult {
     cx.page_with_actions(&title, actions, body)
 }
 
-fn preview(form: &OfferForm<'_>, promotion: Option<&Promotion>) -> Markup {
+fn preview(form: &OfferForm<'_>, promotion: Option<&Promotion>) -> Html {
     let OfferForm { cx, records, draft } = *form;
     html! {
         @if let Some(promotion) = promotion {

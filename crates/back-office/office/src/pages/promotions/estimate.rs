@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use promotions::{BasketReplay, CompiledBook, Promotion, PromotionFile};
 
 use crate::pages::receipts::load_receipts;
@@ -14,7 +14,7 @@ const RECEIPTS_MAX: usize = 3000;
 const PRICING_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// Renders the estimate for the promotion `id` of a valid file.
-pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<Markup> {
+pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<Html> {
     let mut without = with.clone();
     without.promotions.retain(|it| it.id.0 != id);
     let tried = with.promotions.iter_mut().find(|it| it.id.0 == id);

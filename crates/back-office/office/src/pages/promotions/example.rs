@@ -1,6 +1,6 @@
 //! Prices a small basket of the store's own items that earns a promotion.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use money::Money;
 use promotions::{Basket, CompiledBook, ExampleBasket, Promotion, PromotionFile, Shopper};
 
@@ -10,7 +10,7 @@ const TOP_UPS_MAX: usize = 50;
 
 /// Prices an example with only this promotion, for a customer who qualifies and at a time when it runs.
 /// Returns `None` if the store has no such items.
-pub(super) fn priced(cx: &Cx, records: &SiteRecords, promotion: &Promotion) -> Option<Markup> {
+pub(super) fn priced(cx: &Cx, records: &SiteRecords, promotion: &Promotion) -> Option<Html> {
     let currency = cx.currency();
     let file = PromotionFile {
         promotions: vec![promotion.without_conditions()],

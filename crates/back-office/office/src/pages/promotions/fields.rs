@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use catalog::{RecordId, fold_text};
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 
 use super::draft::{CONDITIONS, Draft, Field, Input, LISTS, REWARDS};
 use super::wording::{option_name, selected_name};
@@ -20,7 +20,7 @@ pub(super) struct OfferForm<'a> {
 }
 
 impl OfferForm<'_> {
-    pub fn all(&self, name: &str, preview: &Markup) -> Markup {
+    pub fn all(&self, name: &str, preview: &Html) -> Html {
         let OfferForm { cx, draft, .. } = *self;
         let part = |part| cx.link_with("/promotions/items", "part", part);
         let rewards = REWARDS.iter().map(|it| (it.0.to_owned(), t!(cx, it.1)));
@@ -46,11 +46,11 @@ impl OfferForm<'_> {
         }
     }
 
-    pub fn rows(&self, rows: &[Vec<Field>]) -> Markup {
+    pub fn rows(&self, rows: &[Vec<Field>]) -> Html {
         html! { @for row in rows { .cols { @for one in row { (self.control(one)) } } } }
     }
 
-    fn control(&self, one: &Field) -> Markup {
+    fn control(&self, one: &Field) -> Html {
         let cx = self.cx;
         let name = &one.name;
         let values = self.draft.values(name);
@@ -70,11 +70,11 @@ impl OfferForm<'_> {
             Input::Amount | Input::Percent => plain
                 .decimal()
                 .value(cx.locale.format_decimal(value))
-                .render(),
-            Input::Count => plain.integer().render(),
-            Input::Date => plain.kind("date").render(),
-            Input::Time => plain.kind("time").render(),
-            Input::Text | Input::Words => plain.render(),
+                .to_html(),
+            Input::Count => plain.integer().to_html(),
+            Input::Date => plain.kind("date").to_html(),
+            Input::Time => plain.kind("time").to_html(),
+            Input::Text | Input::Words => plain.to_html(),
             Input::Flag => html! { .whole { (plain.checkbox(!values.is_empty())) } },
             Input::Options(all) => html! {
                 fieldset.whole {
@@ -130,7 +130,7 @@ impl OfferForm<'_> {
     }
 
     /// Lists the matches of an item field's search, and everything that it has already chosen.
-    pub fn choices(&self, prefix: &str) -> Markup {
+    pub fn choices(&self, prefix: &str) -> Html {
         let cx = self.cx;
         let text = cx.param(&format!("{prefix}find"));
         let found = self.search(text);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerId, EmployeeId, ItemId};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{SearchWord, TenderKind, split_search_day};
 use reports::{ReceiptClass, ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
 
@@ -165,7 +165,7 @@ fn find(cx: &Cx, filter: &ReportFilter, words: Vec<SearchWord>) -> OfficeResult<
 }
 
 /// Renders a button that removes each filter.
-fn active_filters(cx: &Cx, records: &SiteRecords) -> Markup {
+fn active_filters(cx: &Cx, records: &SiteRecords) -> Html {
     let tender_name = |kind: TenderKind| kind.localize(cx.locale).to_owned();
     let describe = |name: &str, value: &str| match name {
         "item" => records
@@ -196,7 +196,7 @@ fn active_filters(cx: &Cx, records: &SiteRecords) -> Markup {
     }
 }
 
-fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
+fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Html> {
     let stores = store_names(cx)?;
 
     let mut table = DataTable::new(cx, "receipts", "nav-receipts")

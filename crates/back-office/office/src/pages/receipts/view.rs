@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use catalog::RecordId;
 use devices::{Align, Block, Document, DocumentFormat, DocumentTitle, Emphasis, PrintKind};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{Line, MaskCodes, Receipt, ReceiptCode, StoreId};
 use reports::{ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
 
@@ -93,7 +93,7 @@ fn load(cx: &Cx, hit: &ReceiptHit) -> OfficeResult<Receipt> {
     Ok(receipt)
 }
 
-pub(crate) fn paper(document: &Document) -> Markup {
+pub(crate) fn paper(document: &Document) -> Html {
     html! {
         .card.receipt-paper lang=(document.language().code()) {
             @for block in document.blocks() {
@@ -114,7 +114,7 @@ pub(crate) fn paper(document: &Document) -> Markup {
     }
 }
 
-fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) -> Markup {
+fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) -> Html {
     let pdf = cx.button(&cx.here(&[("pdf", "1")]), Icon::Download, "receipts-pdf");
     if cx.site.is_head_office {
         // Mail programs do not read a plus sign as a space.
@@ -153,7 +153,7 @@ fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) ->
 }
 
 /// Links to the cashier's day, the customer, and the receipts that this one refunds or was voided by.
-fn related(cx: &Cx, store: StoreId, receipt: &Receipt) -> Markup {
+fn related(cx: &Cx, store: StoreId, receipt: &Receipt) -> Html {
     let row = |url: String, symbol, title: &str, note: &str| {
         icon_row(&url, Tint::Plain, symbol, title, &t!(cx, note))
     };

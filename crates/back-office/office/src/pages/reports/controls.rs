@@ -1,7 +1,7 @@
 //! The reports that account for money: tenders, promotions, taxes, drawer counts and loss prevention.
 
 use itertools::chain;
-use maud::{Markup, html};
+use maud::{Html, html};
 use money::Money;
 use reports::{CashCountKind, CashierLossRow, LossCounts, RowRange, TaxReportRow, TenderReportRow};
 
@@ -38,7 +38,7 @@ fn column_sums<Row>(
     sums.map(|sum| DataCell::money(selection.cx, sum)).collect()
 }
 
-pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Html> {
     let cx = selection.cx;
     let rows = selection.report(reports::tenders)?;
     let title = "reports-payments";
@@ -96,7 +96,7 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
     ))
 }
 
-pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Html> {
     let cx = selection.cx;
     let rows = selection.report(reports::promotions)?;
     let title = "nav-promotions";
@@ -132,7 +132,7 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
     Ok(cx.card(title, table))
 }
 
-pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Html> {
     let cx = selection.cx;
     let (rates, authorities) = selection.report(|db, filter| {
         Ok((
@@ -200,7 +200,7 @@ fn tax_table<'a>(
     table
 }
 
-pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Html> {
     let cx = selection.cx;
     let stores = store_names(cx)?;
     // A drawer may also hold foreign cash, so every currency is listed.
@@ -273,7 +273,7 @@ fn is_unusual(own: &LossCounts, store: &LossCounts, measure: fn(&LossCounts) -> 
         && u128::from(measure(own)) * other_receipts >= 2 * others * u128::from(own.receipts)
 }
 
-pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Html> {
     let cx = selection.cx;
     let title = "reports-loss";
     let stores = store_names(cx)?;

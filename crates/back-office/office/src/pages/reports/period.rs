@@ -1,7 +1,7 @@
 //! The days that a report covers, and the menu that selects them.
 
 use jiff::ToSpan;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::BusinessDay;
 use reports::ReportFilter;
 
@@ -181,7 +181,7 @@ impl DaySpan {
     }
 
     /// Renders the presets and the form for a custom range.
-    pub fn menu(self, cx: &Cx) -> Markup {
+    pub fn menu(self, cx: &Cx) -> Html {
         let range = html! {
             (date_field(cx, "from", "reports-from", Some(self.first)))
             (date_field(cx, "to", "reports-to", Some(self.last)))
@@ -204,7 +204,7 @@ pub(crate) fn date_field(
     name: &str,
     label: &'static str,
     default: Option<BusinessDay>,
-) -> Markup {
+) -> Html {
     let value = match default {
         Some(day) if !cx.has(name) => day.to_string(),
         _ => cx.param(name).to_owned(),
@@ -212,7 +212,7 @@ pub(crate) fn date_field(
     html! { (field(cx, name, label).date(value)) }
 }
 
-pub(crate) fn date_menu(cx: &Cx, label: &str, body: Markup) -> Markup {
+pub(crate) fn date_menu(cx: &Cx, label: &str, body: Html) -> Html {
     html! {
         details.date-menu open[cx.has_errors()] {
             summary.row { (label) (icon(Icon::ChevronDown)) }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use catalog::{Item, ItemId, Record, RecordSection};
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{BusinessDay, LocalTime};
 use money::{Money, Quantity, Unit};
 use reports::{RowRange, SalesGroup, SalesRanking, SalesRow};
@@ -117,7 +117,7 @@ pub(crate) fn quantity_sold(records: &SiteRecords, row: &SalesRow) -> Quantity {
 }
 
 /// Renders the change from `past` to `now` and a sentence, unless there is nothing to compare with.
-pub(crate) fn trend(cx: &Cx, now: i64, past: i64, sentence: &str) -> Markup {
+pub(crate) fn trend(cx: &Cx, now: i64, past: i64, sentence: &str) -> Html {
     let (tint, symbol, sign) = if now < past {
         (Tint::Warn, Icon::ArrowDown, "−")
     } else {
@@ -135,14 +135,14 @@ pub(crate) fn trend(cx: &Cx, now: i64, past: i64, sentence: &str) -> Markup {
 pub(crate) struct SalesSummary<'a> {
     pub heading: String,
     pub total: &'a SalesRow,
-    pub trend: Markup,
+    pub trend: Html,
     pub bars: Vec<ChartBar>,
     /// The names of the period and of the one that it is compared with.
     pub legend: [String; 2],
 }
 
 impl SalesSummary<'_> {
-    pub fn render(&self, selection: &Selection<'_>) -> Markup {
+    pub fn render(&self, selection: &Selection<'_>) -> Html {
         let cx = selection.cx;
         let total = self.total;
         let url = selection.receipts_url(&[]);
@@ -181,7 +181,7 @@ impl SalesSummary<'_> {
     }
 }
 
-fn cost_note(cx: &Cx, total: &SalesRow) -> Markup {
+fn cost_note(cx: &Cx, total: &SalesRow) -> Html {
     html! {
         @if cx.may(Permit::Costs) && !total.uncosted_net().is_zero() {
             small {
@@ -197,7 +197,7 @@ fn summary(
     total: &SalesRow,
     past: &[SalesRow],
     bars: Vec<ChartBar>,
-) -> Markup {
+) -> Html {
     let Selection { cx, span, .. } = *selection;
     let legend = [span.describe(cx), span.comparable().describe(cx)];
     // A period that is not over would always seem to be behind.
@@ -323,7 +323,7 @@ impl<'a> SalesTable<'a> {
             .row(self.cells(vec![name, DataCell::number(self.cx, row.receipts)], row));
     }
 
-    fn finish(mut self, count: Option<u64>) -> Markup {
+    fn finish(mut self, count: Option<u64>) -> Html {
         let cx = self.cx;
         let count = count.map(|count| DataCell::number(cx, count));
         let cells = self.cells(vec![count.unwrap_or_default()], self.total);
@@ -360,7 +360,7 @@ const STEPS: [Step; 3] = [
     ),
 ];
 
-pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Html> {
     let Selection { cx, span, .. } = *selection;
     if span.days() == 1 {
         return by_hour(selection);
@@ -415,7 +415,7 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
     })
 }
 
-pub(super) fn by_hour(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn by_hour(selection: &Selection<'_>) -> OfficeResult<Html> {
     let cx = selection.cx;
     let (rows, total) = selection.sales(SalesGroup::Hour)?;
     let past = selection.past_sales(SalesGroup::Hour)?;
@@ -439,7 +439,7 @@ pub(super) fn by_hour(selection: &Selection<'_>) -> OfficeResult<Markup> {
     })
 }
 
-pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Html> {
     let cx = selection.cx;
     let mut orders = vec![
         ("net", "reports-net", SalesRanking::Net),
@@ -516,7 +516,7 @@ fn rank(row: &SalesRow, order: SalesRanking) -> Option<i64> {
     }
 }
 
-fn item_table(selection: &Selection<'_>, order: SalesRanking) -> OfficeResult<Markup> {
+fn item_table(selection: &Selection<'_>, order: SalesRanking) -> OfficeResult<Html> {
     let cx = selection.cx;
     let records = cx.records()?;
     let rows = item_sales(selection, order, cx.row_range())?;
@@ -581,7 +581,7 @@ fn group_table(
     order: SalesRanking,
     title: &'static str,
     group_of: GroupOf,
-) -> OfficeResult<Markup> {
+) -> OfficeResult<Html> {
     let cx = selection.cx;
     let sold = item_sales(selection, order, RowRange::ALL)?;
     let records = catalog_of(cx, &sold)?;
@@ -676,7 +676,7 @@ fn ranking(
     group: SalesGroup,
     titles: [&'static str; 2],
     name: &dyn Fn(&SalesRow) -> DataCell,
-) -> OfficeResult<Markup> {
+) -> OfficeResult<Html> {
     let cx = selection.cx;
     let (rows, total) = selection.sales(group)?;
     let file = format!("sales-by-{}", cx.param("by"));
@@ -694,7 +694,7 @@ fn ranking(
     Ok(cx.card(titles[0], table.finish(Some(total.receipts))))
 }
 
-pub(super) fn by_department(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn by_department(selection: &Selection<'_>) -> OfficeResult<Html> {
     let records = selection.cx.records()?;
     ranking(
         selection,
@@ -714,7 +714,7 @@ pub(super) fn by_department(selection: &Selection<'_>) -> OfficeResult<Markup> {
     )
 }
 
-pub(super) fn by_cashier(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn by_cashier(selection: &Selection<'_>) -> OfficeResult<Html> {
     ranking(
         selection,
         SalesGroup::Cashier,
@@ -723,7 +723,7 @@ pub(super) fn by_cashier(selection: &Selection<'_>) -> OfficeResult<Markup> {
     )
 }
 
-pub(super) fn by_lane(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn by_lane(selection: &Selection<'_>) -> OfficeResult<Html> {
     ranking(
         selection,
         SalesGroup::Lane,
@@ -735,7 +735,7 @@ pub(super) fn by_lane(selection: &Selection<'_>) -> OfficeResult<Markup> {
     )
 }
 
-pub(super) fn by_store(selection: &Selection<'_>) -> OfficeResult<Markup> {
+pub(super) fn by_store(selection: &Selection<'_>) -> OfficeResult<Html> {
     ranking(
         selection,
         SalesGroup::Store,

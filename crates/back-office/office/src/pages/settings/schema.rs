@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use catalog::{Country, Language, Settings};
 use itertools::{Itertools, chain};
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use serde_json::{Map, Value, json};
 
 use crate::form::{BLANK, field, hidden};
@@ -181,7 +181,7 @@ impl Node {
         self.children.iter().find(|it| it.name == name)
     }
 
-    pub fn render(&self, cx: &Cx, path: &str, stored: &Value, default: &Value) -> Markup {
+    pub fn render(&self, cx: &Cx, path: &str, stored: &Value, default: &Value) -> Html {
         let label = self
             .label
             .as_ref()
@@ -193,17 +193,17 @@ impl Node {
                 .lines(3)
                 .value(all.join("\n"))
                 .hint("settings-per-line")
-                .render()
+                .to_html()
         };
 
         match &self.shape {
-            Shape::Flag => input.checkbox(*value == true).render(),
-            Shape::Text if path == "receipt_footer" => input.lines(2).render(),
+            Shape::Flag => input.checkbox(*value == true).to_html(),
+            Shape::Text if path == "receipt_footer" => input.lines(2).to_html(),
             Shape::Text => match known_texts(cx, path, &plain(value)) {
-                Some(all) => input.select(all).render(),
-                None => input.render(),
+                Some(all) => input.select(all).to_html(),
+                None => input.to_html(),
             },
-            Shape::Integer(..) => input.integer().render(),
+            Shape::Integer(..) => input.integer().to_html(),
             Shape::Amount => {
                 let symbol = i18n::currency_symbol(cx.currency());
                 let label = if !label.contains(BLANK) {
@@ -219,12 +219,12 @@ impl Node {
                 field(cx, path, label)
                     .decimal()
                     .value(amount.unwrap_or_default())
-                    .render()
+                    .to_html()
             }
             Shape::Choice(all) => {
                 let unset = value.is_null().then(|| (String::new(), "–".to_owned()));
                 let all = all.iter().map(|it| (it.clone(), choice_label(cx, it)));
-                input.select(chain(unset, all).collect()).render()
+                input.select(chain(unset, all).collect()).to_html()
             }
             Shape::Choices(all) => html! {
                 fieldset {
@@ -258,7 +258,7 @@ impl Node {
         }
     }
 
-    fn render_children(&self, cx: &Cx, path: &str, stored: &Value, default: &Value) -> Markup {
+    fn render_children(&self, cx: &Cx, path: &str, stored: &Value, default: &Value) -> Html {
         html! {
             @for child in &self.children {
                 (child.render(cx, &format!("{path}.{}", child.name), &stored[&child.name], &default[&child.name]))
@@ -267,7 +267,7 @@ impl Node {
     }
 
     /// Renders the existing rows, and a blank one for adding another.
-    fn render_rows(&self, cx: &Cx, path: &str, rows: &[Value]) -> Markup {
+    fn render_rows(&self, cx: &Cx, path: &str, rows: &[Value]) -> Html {
         html! {
             (hidden(path, &rows.len().to_string()))
             @for (at, row) in chain(rows, [&Value::Null]).enumerate() {
@@ -411,7 +411,7 @@ fn read_pair(line: &str) -> Option<(&str, &str)> {
 }
 
 /// Groups fields. A nested group can be collapsed, but is open while it has an error.
-fn section(cx: &Cx, path: &str, title: &str, is_open: bool, fields: Markup) -> Markup {
+fn section(cx: &Cx, path: &str, title: &str, is_open: bool, fields: Html) -> Html {
     let has_error = cx
         .errors
         .borrow()

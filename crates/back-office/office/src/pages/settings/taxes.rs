@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::{Record, TaxCategory, TaxId, TaxPart};
-use maud::{Markup, html};
+use maud::{Html, html};
 use money::Rate;
 
 use crate::form::{self, field};
@@ -17,7 +17,7 @@ const PURPOSE: &str = "for";
 /// The choice that it is none of them. No id looks like this.
 const ANOTHER_TAX: &str = "+";
 
-pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
+pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Html {
     let title = "settings-tax-rates";
     let mut table = DataTable::new(cx, "taxes", title)
         .column("settings-tax-name")

@@ -1,7 +1,7 @@
 //! The audit trail: who changed or approved what, and when.
 
 use i18n::without_store_tags;
-use maud::{Markup, Render, html};
+use maud::{Html, ToHtml, html};
 use reports::{ReportFilter, TrailCriteria, TrailRow};
 use serde_json::Value;
 
@@ -137,7 +137,7 @@ pub(crate) fn trail_table(
     cx: &Cx,
     filter: &ReportFilter,
     criteria: &TrailCriteria,
-) -> OfficeResult<Markup> {
+) -> OfficeResult<Html> {
     let records = cx.records()?;
     let rows = cx.report(|db| reports::audit_trail(db, filter, criteria, cx.row_range()))?;
     let stores = crate::pages::receipts::store_names(cx)?;
@@ -174,10 +174,10 @@ pub(crate) fn trail_table(
             change(cx, &records, row),
         ]);
     }
-    Ok(table.render())
+    Ok(table.to_html())
 }
 
-fn subject(cx: &Cx, records: &SiteRecords, what: &str) -> Markup {
+fn subject(cx: &Cx, records: &SiteRecords, what: &str) -> Html {
     let (kind, rest) = what.split_once(' ').unwrap_or((what, ""));
     let (id, field) = rest.split_once(' ').unwrap_or((rest, ""));
     let name = match kind {
@@ -199,7 +199,7 @@ fn subject(cx: &Cx, records: &SiteRecords, what: &str) -> Markup {
     };
     match (name, SUBJECTS.iter().find(|(key, _)| *key == kind)) {
         (Some(_), _) if id == cx.param("id") && !field.is_empty() => {
-            field_label(cx, field).render()
+            field_label(cx, field).to_html()
         }
         (Some(name), _) => html! { (name) small { (field_label(cx, field)) } },
         (None, Some((_, label))) => {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{StockCorrection, StockMovement, StockOperation, StockTask, format_milli};
 use money::Unit;
 use reports::{MovementCause, RowRange};
@@ -36,7 +36,7 @@ fn name(kind: &str, movement: &StockMovement) -> String {
     )
 }
 
-fn line_fields(cx: &Cx, records: &SiteRecords, movement: &StockMovement) -> Markup {
+fn line_fields(cx: &Cx, records: &SiteRecords, movement: &StockMovement) -> Html {
     let quantity = cx
         .locale
         .format_decimal(format_milli(movement.milli.saturating_abs()));

@@ -1,7 +1,7 @@
 //! The fields for one item's quantity, lot and cost, which the scanner and the worksheets share.
 
 use catalog::Item;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{BusinessDay, StockOperation, StockTaskLine};
 use money::{Quantity, UnitCost};
 
@@ -38,7 +38,7 @@ pub(crate) fn fields(
     found: &FoundCode,
     label: &'static str,
     is_delivery: bool,
-) -> OfficeResult<Markup> {
+) -> OfficeResult<Html> {
     let item = &found.item;
     let quantity = if item.sold_by.is_measured() {
         let label = format!("{} ({})", t!(cx, label), item.sold_by.symbol());
@@ -115,7 +115,7 @@ pub(super) fn tracked_field(
     label: String,
     value: String,
     hint: String,
-) -> Markup {
+) -> Html {
     let was = format!("was-{name}");
     html! {
         (field(cx, name, label).decimal().value(&value).hint(hint))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::{ItemId, RecordId};
 use itertools::chain;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{BusinessDay, StockDayTotals, StoreId};
 use reports::{MovementCause, ReportFilter, StockMovementRow};
 
@@ -35,7 +35,7 @@ const CAUSES: [(MovementCause, &str, &str); 9] = [
 ];
 
 /// Returns the selected days, and the fields that select them.
-fn period(cx: &Cx) -> (BusinessDay, BusinessDay, Markup) {
+fn period(cx: &Cx) -> (BusinessDay, BusinessDay, Html) {
     let last = cx.if_given("to", Cx::read_day).unwrap_or(cx.site.today);
     let first = cx
         .if_given("from", Cx::read_day)
@@ -84,7 +84,7 @@ pub(super) fn movements(cx: &Cx) -> PageResult {
     section(cx, &records, body)
 }
 
-fn correction_link(cx: &Cx, row: &StockMovementRow) -> Option<Markup> {
+fn correction_link(cx: &Cx, row: &StockMovementRow) -> Option<Html> {
     let document = row
         .document
         .as_ref()

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use catalog::{Category, Gtin, Item, ItemId, Permission, Record, Reference, Settings, ShelfLabel};
 use ledger::LabelPricer;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{BusinessDay, LocalTime, StockTask, StoreId, WaitingLabels};
 
 use super::{may, read_ledger, section};
@@ -208,7 +208,7 @@ fn category_options(records: &SiteRecords) -> Vec<(String, String)> {
     options
 }
 
-fn waiting_card(cx: &Cx, waiting: &WaitingLabels) -> Markup {
+fn waiting_card(cx: &Cx, waiting: &WaitingLabels) -> Html {
     let mut table = DataTable::new(cx, "waiting", "labels-waiting")
         .when_empty("labels-none-waiting")
         .column("stock-item")
@@ -248,7 +248,7 @@ fn waiting_card(cx: &Cx, waiting: &WaitingLabels) -> Markup {
     )
 }
 
-fn stores_card(cx: &Cx, stores: &[LabelsInStore]) -> Markup {
+fn stores_card(cx: &Cx, stores: &[LabelsInStore]) -> Html {
     let mut table = DataTable::new(cx, "stores", "labels-waiting")
         .paged()
         .when_empty("labels-no-guarantee")
@@ -277,7 +277,7 @@ fn stores_card(cx: &Cx, stores: &[LabelsInStore]) -> Markup {
     )
 }
 
-fn queue_card(cx: &Cx, records: &SiteRecords) -> OfficeResult<Markup> {
+fn queue_card(cx: &Cx, records: &SiteRecords) -> OfficeResult<Html> {
     let mut queue = queue(cx, &Prices::new(cx, records)?)?;
     let count = queue.len();
     let missing = queue.iter().filter(|it| it.shelf.is_none()).count();
@@ -361,7 +361,7 @@ fn page(cx: &Cx) -> PageResult {
 }
 
 /// Renders the links to an item's labels, and says so if the registers charge less until its label is scanned.
-pub(crate) fn item_actions(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
+pub(crate) fn item_actions(cx: &Cx, item: &Item) -> OfficeResult<Html> {
     if cx.site.is_head_office || !item.can_be_labeled() {
         return Ok(html! {});
     }

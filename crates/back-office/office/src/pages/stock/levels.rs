@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use catalog::{Item, RecordId};
 use itertools::chain;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{
     ItemStock, SiteStock, amount, amount_cell, quantity_cell, read_ledger, section, start, sum,
@@ -116,7 +116,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     section(cx, &records, body)
 }
 
-fn summary(cx: &Cx, rows: &[Level<'_>]) -> Markup {
+fn summary(cx: &Cx, rows: &[Level<'_>]) -> Html {
     let value = |is_included: fn(&Level<'_>) -> bool| {
         let included = rows.iter().filter(|row| is_included(row));
         cx.money(amount(

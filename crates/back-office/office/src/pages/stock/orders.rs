@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use catalog::{Permission, RecordId};
 use itertools::Itertools;
 use ledger::{InvoiceCheck, Worksheet, WorksheetLine, WorksheetState};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{
     OrderStage, PurchaseOrder, PurchaseOrderLine, StockTask, StockTaskLine, SupplierInvoice,
     WorksheetKind,
@@ -84,7 +84,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
 }
 
 /// Points out the drafts for a supplier, because a suggestion does not count them.
-pub(super) fn drafts_notice(cx: &Cx, supplier: &str) -> OfficeResult<Markup> {
+pub(super) fn drafts_notice(cx: &Cx, supplier: &str) -> OfficeResult<Html> {
     if cx.site.is_head_office {
         return Ok(html! {});
     }
@@ -97,7 +97,7 @@ pub(super) fn drafts_notice(cx: &Cx, supplier: &str) -> OfficeResult<Markup> {
     })
 }
 
-fn differing_invoices(cx: &Cx, records: &SiteRecords) -> OfficeResult<Markup> {
+fn differing_invoices(cx: &Cx, records: &SiteRecords) -> OfficeResult<Html> {
     if cx.site.is_head_office || !cx.may(Permit::Costs) {
         return Ok(html! {});
     }
@@ -178,12 +178,12 @@ fn lines_table<'a>(cx: &'a Cx, records: &SiteRecords, order: &PurchaseOrder) -> 
     table
 }
 
-fn stage_button(cx: &Cx, order: &PurchaseOrder, stage: &str, label: &'static str) -> Markup {
+fn stage_button(cx: &Cx, order: &PurchaseOrder, stage: &str, label: &'static str) -> Html {
     let url = cx.url("/stock/order/stage", &[("id", &order.id), ("stage", stage)]);
     form::post(&url, html! { button.btn { (t!(cx, label)) } })
 }
 
-fn actions(cx: &Cx, records: &SiteRecords, order: &PurchaseOrder) -> Markup {
+fn actions(cx: &Cx, records: &SiteRecords, order: &PurchaseOrder) -> Html {
     let link = |path| cx.link_to(path, &order.id);
     let is_placed = order.stage == OrderStage::Placed;
     let may_change = cx.may(Access::ORDERING) && !cx.site.is_head_office;
@@ -351,7 +351,7 @@ pub(super) fn comparison(
     order: &PurchaseOrder,
     sheet: &Worksheet,
     lines: &[WorksheetLine],
-) -> Markup {
+) -> Html {
     let mut table = DataTable::new(cx, "outstanding", "orders-differences")
         .when_empty("orders-as-ordered")
         .column("stock-item")
@@ -484,7 +484,7 @@ fn verdict(cx: &Cx, check: &InvoiceCheck) -> (Tint, String) {
 }
 
 /// Renders the form for the invoice of a posted delivery, or for the credit note of a return.
-pub(super) fn invoice_form(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
+pub(super) fn invoice_form(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Html> {
     let check = read_ledger(cx, |store| store.check_invoice(sheet, &store.worksheets()?))?;
     let invoice = check.as_ref().map(|it| &it.invoice);
     let money = |read: fn(&SupplierInvoice) -> money::Money| {

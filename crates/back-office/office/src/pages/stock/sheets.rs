@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::RecordId;
 use itertools::Itertools;
 use ledger::{Worksheet, WorksheetLine, WorksheetState};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
 use model::{ShelfCount, StockOperation, StockTask, WorksheetKind};
 
@@ -158,7 +158,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 }
 
 /// Links to the ways of entering many lines at once.
-fn other_ways(cx: &Cx, sheet: &Worksheet, has_lines: bool) -> Markup {
+fn other_ways(cx: &Cx, sheet: &Worksheet, has_lines: bool) -> Html {
     let file = cx.url(
         "/items/import",
         &[
@@ -176,7 +176,7 @@ fn other_ways(cx: &Cx, sheet: &Worksheet, has_lines: bool) -> Markup {
 }
 
 /// Lists what disconnected registers have entered on a worksheet while it was being finished.
-fn unseen_lines(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
+fn unseen_lines(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Html> {
     let lines = read_ledger(cx, |store| store.unseen_lines(sheet))?;
     if lines.is_empty() {
         return Ok(html! {});
@@ -200,7 +200,7 @@ fn unseen_lines(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
 }
 
 /// Renders what can still be done with a posted worksheet.
-fn posted(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Markup> {
+fn posted(cx: &Cx, sheet: &Worksheet) -> OfficeResult<Html> {
     let is_correctable = sheet.moved.is_some() && cx.may(Permit::Edit);
     Ok(html! {
         (cx.notice(Tint::Good, "stock-sheet-posted"))
@@ -238,7 +238,7 @@ fn line_form(
     (sheet, order): (&Worksheet, Option<&model::PurchaseOrder>),
     lines: &[WorksheetLine],
     found: &FoundCode,
-) -> OfficeResult<Markup> {
+) -> OfficeResult<Html> {
     let label = if sheet.kind.is_count() {
         "stock-counted"
     } else {
@@ -293,7 +293,7 @@ fn line_form(
     )
 }
 
-fn actions(cx: &Cx, sheet: &Worksheet, lines: &[WorksheetLine]) -> Markup {
+fn actions(cx: &Cx, sheet: &Worksheet, lines: &[WorksheetLine]) -> Html {
     let is_empty = lines.is_empty();
     let link = |path| cx.link_to(path, &sheet.id);
 

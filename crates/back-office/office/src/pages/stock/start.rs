@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use catalog::Permission;
 use itertools::Itertools;
 use ledger::{Worksheet, WorksheetState};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{StockTask, WorksheetKind};
 
 use super::{employee_name, may, read_ledger, sheets};
@@ -30,7 +30,7 @@ pub(super) fn all_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Vec<Wor
 }
 
 /// Lists the unfinished worksheets, so that others can join them.
-pub(super) fn open_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Markup> {
+pub(super) fn open_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Html> {
     let mut open = all_sheets(cx, records)?;
     open.retain(|sheet| sheet.state == WorksheetState::Open);
     let rows = html! {
@@ -45,7 +45,7 @@ pub(super) fn open_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Markup
     Ok(html! { @if !open.is_empty() { (cx.card("stock-in-progress", rows)) } })
 }
 
-fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Markup) -> PageResult {
+fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Html) -> PageResult {
     if cx.site.is_head_office {
         return cx.page(title, cx.notice(Tint::Info, "stock-in-store"));
     }

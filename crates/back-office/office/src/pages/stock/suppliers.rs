@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::{Item, Record, Settings, Supplier};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{OrderSuggestion, PurchaseOrder, StockTaskLine, format_milli};
 
 use super::{ItemStock, orders, section};
@@ -223,7 +223,7 @@ fn arithmetic(
         stock,
         figures,
     }: &Suggested<'_>,
-) -> Markup {
+) -> Html {
     let number = |milli: i64| cx.number(format_milli(money::pro_rata(milli, 1, 10) * 10));
     let demand = figures.demand;
     let daily = money::pro_rata(demand.sold_milli, 1, demand.days_in_stock.into());

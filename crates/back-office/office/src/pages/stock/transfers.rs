@@ -3,7 +3,7 @@
 use catalog::{ItemId, Permission};
 use itertools::{Itertools, chain};
 use ledger::WorksheetState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::{StockTransfer, StockTransferAction, StockTransferStage, WorksheetKind};
 use reports::ReportScope;
 
@@ -61,11 +61,11 @@ fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCe
     let is_sender = cx.site.scope == ReportScope::Store(transfer.from.store);
     let link = |path| cx.link_with(path, "number", &transfer.number);
     let action = match (is_sender, is_shipped) {
-        _ if !may(cx, records, Permission::TransferStock) => Markup::default(),
+        _ if !may(cx, records, Permission::TransferStock) => Html::default(),
         (true, false) => cx.action_button(&link("/stock/transfers"), "stock-send-items"),
         (false, true) => cx.action_button(&link("/stock/transfers"), "stock-receive"),
         (true, true) => cx.small_button(&link("/stock/delivery-note"), "stock-delivery-note"),
-        (false, false) => Markup::default(),
+        (false, false) => Html::default(),
     };
 
     let route = format!("{} – {}", transfer.from.name, transfer.to.name);

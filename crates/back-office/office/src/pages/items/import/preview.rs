@@ -5,7 +5,7 @@ use catalog::{
     Reference,
 };
 use itertools::Itertools;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{IGNORED, Known, Upload};
 use crate::form::{self, field};
@@ -20,7 +20,7 @@ const COLUMNS_MAX: usize = 200;
 const WARNINGS_MAX: usize = 20;
 
 /// `approval` has the code that a manager must type at a register, and the summary that they see there.
-pub(super) fn render(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Markup {
+pub(super) fn render(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Html {
     html! {
         (summary(cx, upload, approval))
         (problems(cx, upload))
@@ -42,7 +42,7 @@ pub(super) fn describe_balances(cx: &Cx, balances: &[ImportedBalance]) -> String
     )
 }
 
-fn figures(cx: &Cx, upload: &Upload) -> Markup {
+fn figures(cx: &Cx, upload: &Upload) -> Html {
     let plan = &upload.plan;
     let summary = &plan.report.summary;
     let stock = upload
@@ -71,7 +71,7 @@ fn figures(cx: &Cx, upload: &Upload) -> Markup {
     }
 }
 
-fn summary(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Markup {
+fn summary(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Html {
     let report = &upload.plan.report;
     let mut locations = cx.options(&[
         ("", "import-choose"),
@@ -127,7 +127,7 @@ fn summary(cx: &Cx, upload: &Upload, approval: Option<(String, String)>) -> Mark
     cx.card("items-preview", body)
 }
 
-fn problems(cx: &Cx, upload: &Upload) -> Markup {
+fn problems(cx: &Cx, upload: &Upload) -> Html {
     let problems = &upload.plan.report.problems;
     let list = html! {
         .list {
@@ -149,7 +149,7 @@ fn problems(cx: &Cx, upload: &Upload) -> Markup {
     }
 }
 
-fn first_only(cx: &Cx, is_cut: bool, shown: usize) -> Markup {
+fn first_only(cx: &Cx, is_cut: bool, shown: usize) -> Html {
     html! { @if is_cut { small { (t!(cx, "items-import-first", max = shown)) } } }
 }
 
@@ -201,7 +201,7 @@ fn describe(cx: &Cx, known: &Known, write: &RecordWrite) -> Option<[DataCell; 3]
     ])
 }
 
-fn changes(cx: &Cx, upload: &Upload) -> Markup {
+fn changes(cx: &Cx, upload: &Upload) -> Html {
     let known = &upload.known;
     let totals = upload
         .plan
@@ -251,7 +251,7 @@ fn changes(cx: &Cx, upload: &Upload) -> Markup {
     html! { @if count > 0 { (cx.card_with_aside(title, first_only(cx, count == SHOWN_MAX, count), table)) } }
 }
 
-fn columns(cx: &Cx, upload: &Upload) -> Markup {
+fn columns(cx: &Cx, upload: &Upload) -> Html {
     let label = |field: &str| match field {
         "stock" if upload.purpose.kind != catalog::ImportKind::Items => t!(cx, "stock-quantity"),
         other => field_label(cx, other),

@@ -9,7 +9,7 @@ use catalog::{Item, ItemId, Permission, RecordId, Reference, ShelfLabel};
 use devices::Paper;
 use devices::label::{self, Label, LabelSheet, RECEIPT_LABELS_MAX, ROLLS, SHEETS};
 use devices::printer::LabelPrinter;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::StockTask;
 
 use super::{PATH, Prices, keep_shown, queue};
@@ -165,7 +165,7 @@ impl<'a> Batch<'a> {
     }
 }
 
-fn print_fields(cx: &Cx, batch: &Batch<'_>) -> Markup {
+fn print_fields(cx: &Cx, batch: &Batch<'_>) -> Html {
     let is_delivery = batch.delivered_milli.is_some();
     // A tag shows no sale.
     let has_variants = batch
