@@ -4,7 +4,6 @@
 //! Invariant: tasks that openraft spawns belong to the lane's process like any other task. In the simulator,
 //! openraft's random election timeouts are derived from the seed.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use openraft::{AsyncRuntime, OptionalSend, TokioRuntime};
@@ -83,20 +82,20 @@ impl AsyncRuntime for LaneRuntime {
 pub struct RaftRng;
 
 impl TryRng for RaftRng {
-    type Error = Infallible;
+    type Error = !;
 
-    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+    fn try_next_u32(&mut self) -> Result<u32, !> {
         Ok((self.try_next_u64()? >> 32) as u32)
     }
 
-    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+    fn try_next_u64(&mut self) -> Result<u64, !> {
         match providers::seeded_random() {
             Some(drawn) => Ok(drawn),
             None => Tokio::thread_rng().try_next_u64(),
         }
     }
 
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), !> {
         for chunk in bytes.chunks_mut(8) {
             let drawn = self.try_next_u64()?.to_le_bytes();
             chunk.copy_from_slice(&drawn[..chunk.len()]);

@@ -5,7 +5,6 @@
 //! - The content security policy allows no inline script, and nothing from another origin.
 //! - Only a user who may use a route can send it a large body.
 
-use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -358,7 +357,7 @@ async fn read_form(cx: &mut Cx, body: Body) -> OfficeResult<()> {
 }
 
 async fn read_multipart(cx: &mut Cx, bytes: Bytes, boundary: String) -> multer::Result<()> {
-    let stream = futures::stream::iter([Ok::<_, Infallible>(bytes)]);
+    let stream = futures::stream::iter([Ok::<_, !>(bytes)]);
     let mut parts = multer::Multipart::new(stream, boundary);
     while let Some(part) = parts.next_field().await? {
         let field = part.name().unwrap_or_default().to_owned();

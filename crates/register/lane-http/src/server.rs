@@ -24,7 +24,6 @@ mod stock;
 mod store_day;
 mod tickets;
 
-use std::convert::Infallible;
 use std::net::Ipv4Addr;
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -398,7 +397,7 @@ async fn events(lane: Shared) -> EventStream {
         Err(_) => Event::default().event("missed").data("{}"),
     });
     let views = WatchStream::new(lane.store.view()).map(|view| sse("view", &masked_view(&view)));
-    let all = futures::stream::select(facts, views).map(Ok::<_, Infallible>);
+    let all = futures::stream::select(facts, views).map(Ok::<_, !>);
     EventStream(
         Sse::new(all)
             .keep_alive(KeepAlive::default())
@@ -695,7 +694,7 @@ struct ImportLines(ReceiverStream<String>);
 
 impl IntoResponse for ImportLines {
     fn into_response(self) -> Response {
-        let body = Body::from_stream(self.0.map(Ok::<_, Infallible>));
+        let body = Body::from_stream(self.0.map(Ok::<_, !>));
         ([(header::CONTENT_TYPE, "application/x-ndjson")], body).into_response()
     }
 }

@@ -21,7 +21,6 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::convert::Infallible;
 use std::future::{Ready, ready};
 use std::net::IpAddr;
 use std::sync::{Arc, Weak};
@@ -765,7 +764,7 @@ impl ConnectionHandler for Handler {
     }
 }
 
-fn to_open_error(error: StreamUpgradeError<Infallible>) -> OpenError {
+fn to_open_error(error: StreamUpgradeError<!>) -> OpenError {
     match error {
         StreamUpgradeError::NegotiationFailed => OpenError::Unreachable(
             "it does not accept this kind of stream: it may not know this lane as a member \
@@ -809,8 +808,8 @@ impl AsRef<str> for NamedClass {
 
 impl InboundUpgrade<Stream> for ClassUpgrade {
     type Output = (Stream, StreamClass);
-    type Error = Infallible;
-    type Future = Ready<Result<Self::Output, Infallible>>;
+    type Error = !;
+    type Future = Ready<Result<Self::Output, !>>;
 
     fn upgrade_inbound(self, stream: Stream, agreed: NamedClass) -> Self::Future {
         ready(Ok((stream, agreed.0)))
@@ -819,8 +818,8 @@ impl InboundUpgrade<Stream> for ClassUpgrade {
 
 impl OutboundUpgrade<Stream> for ClassUpgrade {
     type Output = (Stream, StreamClass);
-    type Error = Infallible;
-    type Future = Ready<Result<Self::Output, Infallible>>;
+    type Error = !;
+    type Future = Ready<Result<Self::Output, !>>;
 
     fn upgrade_outbound(self, stream: Stream, agreed: NamedClass) -> Self::Future {
         ready(Ok((stream, agreed.0)))

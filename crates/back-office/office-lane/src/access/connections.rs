@@ -4,7 +4,6 @@
 //! kinds apart. Each address on the store's network is also paced, which bounds the work that it can cause in the lane.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -118,7 +117,7 @@ impl Server {
         mut request: Request<Incoming>,
         client: ClientInfo,
         slot: Slot,
-    ) -> Result<axum::response::Response, Infallible> {
+    ) -> Result<axum::response::Response, !> {
         self.pace(client.address).await;
         if self.tls.is_some() && !client.is_tls {
             request.headers_mut().remove("cookie");

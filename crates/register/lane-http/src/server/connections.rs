@@ -1,6 +1,5 @@
 //! Serves the API's connections. Each is anonymous until one of its requests has carried a valid token.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use acceptor::Slot;
@@ -35,7 +34,7 @@ async fn respond(
     mut request: Request<Incoming>,
     slot: Slot,
     router: Router,
-) -> Result<Response, Infallible> {
+) -> Result<Response, !> {
     request.extensions_mut().insert(slot.clone());
     let response = TowerToHyperService::new(router).call(request).await;
 
