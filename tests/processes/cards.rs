@@ -370,18 +370,8 @@ fn the_simulated_terminal_follows_its_commands() {
     assert_eq!(report["charges"], 1);
 }
 
-/// A register defers a partial refund, is switched off, and returns while its store is away. Returns the number of
-/// refunds that it has made once the store is back. The terminal cannot know of a refund that was made by hand.
-async fn refunds_after_returning_cut_off(is_refunded_by_hand: bool) -> usize {
-    let terminal = approving_terminal();
-    let refunds = || {
-        let charges = terminal.charges();
-        charges.iter().filter(|it| it.refund_of.is_some()).count()
-    };
-    let mut store = open_store(3, terminal.address()).await;
-    store.wait_connected().await;
-
-    let lane = &store.lanes[2];
+/// Sells five pieces by card, and takes one back with a refund that never reaches the acquirer.
+async fn defer_partial_refund(lane: &Lane, terminal: &Simulator) {
     start_card_sale(lane).await;
     let sold = receipt(lane, 1).await;
 
@@ -404,11 +394,33 @@ async fn refunds_after_returning_cut_off(is_refunded_by_hand: bool) -> usize {
     .await;
     lane.run_commands("leave card queue").await;
     receipt(lane, 2).await;
+}
+
+fn restore_line(terminal: &Simulator) {
+    terminal.set_observer(Box::new(|_| ()));
+    terminal.set_reversals(ReversalBehavior::Accept);
+    terminal.set_response_loss(Box::new(|| false));
+}
+
+fn refund_count(terminal: &Simulator) -> usize {
+    let charges = terminal.charges();
+    charges.iter().filter(|it| it.refund_of.is_some()).count()
+}
+
+/// A register defers a partial refund, is switched off, and returns while its store is away. Returns the number of
+/// refunds that it has made once the store is back. The terminal cannot know of a refund that was made by hand.
+async fn refunds_after_returning_cut_off(is_refunded_by_hand: bool) -> usize {
+    let terminal = approving_terminal();
+    let refunds = || refund_count(&terminal);
+    let mut store = open_store(3, terminal.address()).await;
+    store.wait_connected().await;
+
+    let lane = &store.lanes[2];
+    defer_partial_refund(lane, &terminal).await;
 
     store.lanes[0].wait_for_exceptions(1).await;
     store.lanes[2].kill();
-    terminal.set_reversals(ReversalBehavior::Accept);
-    terminal.set_response_loss(Box::new(|| false));
+    restore_line(&terminal);
 
     if is_refunded_by_hand {
         let other = &store.lanes[0];
@@ -442,4 +454,41 @@ async fn a_register_that_returns_cut_off_makes_a_refund_only_if_it_is_still_owed
         refunds_after_returning_cut_off(false)
     );
     assert_eq!(refunds, (0, 1));
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_deferred_refund_does_not_wait_for_a_register_that_is_off_at_the_wall() {
+    let check = async |is_next_morning: bool| {
+        let terminal = approving_terminal();
+        let mut store = start_store(2, false).await;
+        store.lanes[1].stop();
+        start_with_terminal(&mut store.lanes[0], terminal.address()).await;
+        store.lanes[1].restart().await;
+        store.wait_connected().await;
+
+        if is_next_morning {
+            store.lanes[1].sign_in_as(Role::Manager).await;
+            store.lanes[1].sell(ITEM).await;
+            store.lanes[1].run_commands("close day").await;
+        }
+        store.lanes[0].sign_in().await;
+        defer_partial_refund(&store.lanes[0], &terminal).await;
+        store.wait_replicated().await;
+        store.lanes[1].kill();
+
+        if is_next_morning {
+            store.lanes[0].kill();
+            restore_line(&terminal);
+            start_with_terminal(&mut store.lanes[0], terminal.address()).await;
+        } else {
+            restore_line(&terminal);
+        }
+
+        store.lanes[0]
+            .wait_for_view("the result", |view| view.register.cards.deferred.is_empty())
+            .await;
+        assert_eq!(refund_count(&terminal), 1);
+    };
+    tokio::join!(check(false), check(true));
 }

@@ -73,6 +73,8 @@ struct CardTerminalActor {
     last_aborted: u64,
     display: CustomerDisplay,
     outage: Outage,
+    /// The number of the last request from before this actor started.
+    last_before_start: u64,
     /// Whether the lane was down or stalled while the open request was in flight.
     was_stalled: bool,
 }
@@ -132,11 +134,13 @@ async fn send_new_request(
 }
 
 /// Asks for the outcome of a deferred refund, and makes the refund if it has not happened and is still owed.
+/// `was_down` says whether the lane has restarted since the request.
 async fn complete_refund(
     terminal: &dyn CardTerminal,
     payments: &dyn CardPayments,
     services: &Services,
     request: &CardRequest,
+    was_down: bool,
     style: TerminalPreferences,
 ) -> CardResponse {
     let found = terminal
@@ -146,8 +150,8 @@ async fn complete_refund(
         return found;
     }
 
-    // A manager may have refunded the customer while this lane was away.
-    if !payments.is_current().await {
+    // A manager may have refunded the customer while this lane was down.
+    if was_down && !payments.is_current().await {
         let reason = "the lane has not caught up with its store".to_owned();
         return CardResponse::Unknown { reason };
     }
@@ -192,6 +196,7 @@ impl CardTerminalActor {
             terminal,
             sent: sent.collect(),
             last_aborted: 0,
+            last_before_start: cards.last_number,
             was_stalled: cards.in_flight.is_some(),
             register,
         }
@@ -300,6 +305,7 @@ impl CardTerminalActor {
         let payments = self.register.payments.clone();
         let services = self.services.clone();
         let number = request.number;
+        let was_down = number <= self.last_before_start;
         let style = self.preferences();
         let taken_over_by = self.wait_until_sendable(now.seq, cart.map(Cart::takeover_id));
         Some(Box::pin(async move {
@@ -317,7 +323,8 @@ impl CardTerminalActor {
                     send_new_request(&*terminal, &*payments, request, style).await
                 }
                 None if is_deferred_refund => {
-                    complete_refund(&*terminal, &*payments, &services, &request, style).await
+                    complete_refund(&*terminal, &*payments, &services, &request, was_down, style)
+                        .await
                 }
                 None => terminal.send_request(&request, delivery, style).await,
             };

@@ -75,9 +75,15 @@ impl NeedSources {
         Ok(lanes)
     }
 
+    /// Whether every other lane can be reached, has shut down, or has closed its day and may be off at the wall.
     fn can_reach_open_lanes(&self) -> Result<bool, LaneError> {
-        let is_heard = |lane: &LaneRecord| lane.closed || self.core.replica.can_reach(lane);
-        Ok(self.peers()?.iter().all(is_heard))
+        for lane in self.peers()? {
+            let is_resting = self.core.state.view(|store| store.is_resting(lane.lane))?;
+            if !lane.closed && !is_resting && !self.core.replica.can_reach(&lane) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     fn is_cut_off(self: &Arc<Self>) -> Result<bool, LaneError> {
