@@ -4,6 +4,7 @@
 
 mod in_process;
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
@@ -221,7 +222,7 @@ async fn three_lanes_commit_and_a_follower_redirects_to_the_leader() {
     let leader = Some(member(leads));
     assert_eq!(refused, Err(ProposeError::NotLeader { leader }));
     let again = nodes[0].create_group(member(1)).await;
-    assert!(matches!(again, Err(ConsensusError::AlreadyCreated)));
+    assert_matches!(again, Err(ConsensusError::AlreadyCreated));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,5 +1,6 @@
 //! Tests card payments, including failures of the lane and of its terminal.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Write};
@@ -159,7 +160,7 @@ async fn offline_approvals_share_the_store_limit_and_are_voided_at_any_lane() {
     assert_eq!(try_card(first).await, None);
     let declined = try_card(second).await.expect("an open sale holds 6.00");
     assert_contains!(declined, "limit for offline card payments");
-    assert!(matches!(&terminals[1].charges()[..], [only] if only.reversed));
+    assert_matches!(&terminals[1].charges()[..], [only] if only.reversed);
 
     first.execute(CASH).await;
     let paid = receipt(first, 1).await;

@@ -1,6 +1,8 @@
 //! Tests that one lane's API finds the stock, gift cards, tickets and offers that another lane has changed. The
 //! rules themselves are tested in `sale` and `ledger`.
 
+use std::assert_matches;
+
 use model::{CartEvent, Event, SaleEvent, UnavailableReason};
 
 use crate::common::*;
@@ -84,9 +86,7 @@ async fn check_tickets(store: &Store, first: &Lane, second: &Lane) {
     // Only the response that issued the ticket contains its secret.
     open.ticket_secret = None;
     open.document = None;
-    assert!(
-        matches!(&resumed[0], Event::Sale(SaleEvent::Resumed { open: cart, .. }) if *cart == open)
-    );
+    assert_matches!(&resumed[0], Event::Sale(SaleEvent::Resumed { open: cart, .. }) if *cart == open);
     assert_matches!(
         resumed[1..],
         [Event::Cart(CartEvent::ReservationsHeld { .. })]

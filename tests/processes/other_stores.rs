@@ -1,6 +1,7 @@
 //! Tests two stores that share a head office. Items sold in one store can be returned in the other, and
 //! nothing is refunded twice.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use model::{Receipt, Refusal};
@@ -69,7 +70,7 @@ async fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() 
 
     let code = three.full_code();
     let scanned = refunder.refusal(&format!("scan {}", three.barcode())).await;
-    assert!(matches!(scanned, Refusal::ReceiptScanned { receipt } if receipt == code));
+    assert_matches!(scanned, Refusal::ReceiptScanned { receipt } if receipt == code);
     assert_eq!(remaining_after_return(refunder, &code, 0).await, 3000);
     refunder.run_commands(&return_units(&code, 1)).await;
     let first = refunder.pay_cash().await.totals.total;

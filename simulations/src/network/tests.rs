@@ -1,5 +1,6 @@
 //! Tests of stream behavior on the simulated network.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 
 use providers::Network;
@@ -91,7 +92,7 @@ async fn a_cut_drops_frames_in_flight_and_is_noticed_later() {
         sleep(Duration::from_secs(3)).await;
         assert!(a.connected_peers().is_empty());
         let refused = a.open(&peer("b"), StreamClass::Replication).await.err();
-        assert!(matches!(refused, Some(NetworkError::Unreachable { .. })));
+        assert_matches!(refused, Some(NetworkError::Unreachable { .. }));
         fabric.heal_all(&[a_to_b()]);
         stream(&a, &b).await;
         assert_eq!(a.connected_peers(), BTreeSet::from([peer("b")]));
@@ -145,7 +146,7 @@ async fn an_unplugged_process_is_unreachable_until_it_restarts() {
         ours.source.recv().await.unwrap_err();
         assert!(a.accept().await.is_none());
         let dead = a.open(&peer("b"), StreamClass::Replication).await.err();
-        assert!(matches!(dead, Some(NetworkError::Unreachable { .. })));
+        assert_matches!(dead, Some(NetworkError::Unreachable { .. }));
         let again = fabric.plug_in(peer("a"), peer("a"));
         again.set_members([peer("b")].into());
         stream(&again, &b).await;

@@ -1,5 +1,6 @@
 //! A table of commands, with the permit that each needs and its outcome.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -272,7 +273,7 @@ fn a_question_reveals_no_cost_without_the_permit() {
     actor.permits.remove(&Permit::Costs);
 
     let command = r#"save-item = { item = "tea", fields.price = "2.10" }"#;
-    assert!(matches!(decide(&actor, command), Decision::Change(_)));
+    assert_matches!(decide(&actor, command), Decision::Change(_));
 }
 
 #[test]

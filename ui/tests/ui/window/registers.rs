@@ -1,5 +1,7 @@
 //! The registers in the status bar, the offer to take over a sale, and the devices of a register.
 
+use std::assert_matches;
+
 use api::{PrinterSetup, TerminalSetup};
 use model::CartCommand;
 use ui::receipt_code::{TEXT_BYTES_MAX, receipt_code_text};
@@ -40,7 +42,7 @@ fn an_idle_register_takes_over_with_one_touch_or_one_key() {
     for input in ["[Take over]", "F7"] {
         let mut window = TestWindow::with_offer();
         window.play(&format!("+Register 2 is down., @hold, {input}"));
-        assert!(matches!(
+        assert_matches!(
             window.lane().deferred[..],
             [(
                 _,
@@ -49,7 +51,7 @@ fn an_idle_register_takes_over_with_one_touch_or_one_key() {
                     cart: Some(_)
                 })
             )]
-        ));
+        );
     }
 }
 

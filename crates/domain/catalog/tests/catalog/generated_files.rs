@@ -2,6 +2,7 @@
 //!
 //! Set `LANEMESH_IMPORT_RUNS` to change the number of files.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -294,9 +295,7 @@ impl File {
 
             if self.kind == ImportKind::Items && old.is_none() {
                 let opening = writes[&(RecordSection::Stock, id)].as_whole();
-                assert!(
-                    matches!(opening, Some(Record::Stock { milli: Some(it), .. }) if *it == milli)
-                );
+                assert_matches!(opening, Some(Record::Stock { milli: Some(it), .. }) if *it == milli);
             }
         }
     }

@@ -1,5 +1,7 @@
 //! Admission by certificate, in a store that has the lanes `a`, `b` and `c`.
 
+use std::assert_matches;
+
 use itertools::Itertools;
 use ledger::SuccessionCause::{Copied, DuplicateNumber, JournalLost, Overtaken};
 use ledger::{
@@ -175,10 +177,10 @@ fn the_earlier_of_two_lanes_keeps_their_number_in_any_order() {
 
         let are_duplicates = ['a', 'd', 'e'].map(|it| view.has_duplicate_number(lane(it)).unwrap());
         assert_eq!(are_duplicates, [false, true, false]);
-        assert!(matches!(
+        assert_matches!(
             store.exceptions()[..],
             [(ExceptionKind::DuplicateNumber, _)]
-        ));
+        );
         assert!(view.is_issued_by_clone("1-000002"));
     }
 }

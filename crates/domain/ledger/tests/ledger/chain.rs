@@ -1,5 +1,7 @@
 //! Tests for the journal hash chain and the hybrid logical clock.
 
+use std::assert_matches;
+
 use ledger::{
     CLUSTER_VERSION, Entry, EntryBody, EntryError, EntryHash, Fact, Head, Hlc, Incarnation, StoreId,
 };
@@ -81,10 +83,10 @@ fn an_entry_of_a_later_release_can_be_chained_but_not_read() {
     let mut journal = Journal::for_lane('a');
     let entry = journal.write_with_version(99, Fact::LaneClosed);
     assert!(entry.check_follows(STORE, &Head::default()).is_ok());
-    assert!(matches!(
+    assert_matches!(
         entry.body(),
         Err(EntryError::UnsupportedVersion { found: 99, .. })
-    ));
+    );
     assert_eq!(entry.timestamp(), Ok(hlc((1_795_773_600_001, 0))));
 }
 

@@ -1,5 +1,6 @@
 //! Tests that a new epoch, started from an outdated state, loses nothing and grants nothing twice.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 
 use ledger::{
@@ -152,10 +153,7 @@ fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
 
     founder.finish_replay(&journal.entries);
     assert_eq!(founder.view().replay_in_progress().unwrap(), None);
-    assert!(matches!(
-        founder.apply(&claim('a', 150)),
-        Outcome::Granted { .. }
-    ));
+    assert_matches!(founder.apply(&claim('a', 150)), Outcome::Granted { .. });
     assert_eq!(free_balance(&founder), 50);
     assert_eq!(
         (founder.exceptions(), founder.missing()),

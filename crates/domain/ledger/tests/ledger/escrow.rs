@@ -1,5 +1,7 @@
 //! Tests for granting and writing off shares.
 
+use std::assert_matches;
+
 use catalog::ResourceKind;
 use ledger::{ExceptionKind, Fact, Grant, Outcome, Wallet, lease_expiry_ms};
 use model::{LimitedResource, Reservation, ShareId, Shortage};
@@ -93,10 +95,7 @@ fn a_lane_that_closes_keeps_no_shares() {
     assert_eq!(held(&store), 5);
     // A request that was still in flight when the lane closed is refused.
     crate::membership::assert_refused(&store.apply(&request(1, 30)), "has closed");
-    assert!(matches!(
-        store.apply(&request(2, 5)),
-        Outcome::Granted { .. }
-    ));
+    assert_matches!(store.apply(&request(2, 5)), Outcome::Granted { .. });
     assert_eq!(held(&store), 5);
     assert!(store.view().reservation_totals().unwrap()[&ResourceKind::Offer].is_balanced());
 }

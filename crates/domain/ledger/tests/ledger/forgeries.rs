@@ -1,5 +1,7 @@
 //! Attacks by a thief who holds the key of lane `c` and leads the store, while lane `b` is switched off.
 
+use std::assert_matches;
+
 use catalog::{Reference, Role};
 use derive_more::{Deref, DerefMut};
 use ledger::{
@@ -213,10 +215,7 @@ fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
         "another lane's name",
     );
     assert_refused(&store.propose('c', &epoch), "already begun");
-    assert!(matches!(
-        store.propose('b', &claim),
-        Outcome::Granted { .. }
-    ));
+    assert_matches!(store.propose('b', &claim), Outcome::Granted { .. });
 
     store.ingest(signed('a', &[Journal::for_lane('a').write(retire('c'))]));
     let mut stolen = Journal::for_lane('c');

@@ -1,5 +1,6 @@
 //! Tests that journal entries are ingested exactly once and in order, regardless of which lane submits them.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
@@ -251,10 +252,7 @@ fn adding_totals_is_atomic() {
     let before = sum.clone();
     assert_eq!(sum.add(&one(i64::MAX / 2 - 120)), Err(TotalError::TooLarge));
     let eur = DayTotal::zero(Currency::EUR);
-    assert!(matches!(
-        sum.add(&eur),
-        Err(TotalError::CurrencyMismatch { .. })
-    ));
+    assert_matches!(sum.add(&eur), Err(TotalError::CurrencyMismatch { .. }));
     assert_eq!(sum, before);
 }
 

@@ -1,5 +1,7 @@
 //! Tests the parsing of promotion files and its error messages.
 
+use std::assert_matches;
+
 use promotions::{BenefitKind, CompiledBook, PromotionFile, RewardSpec};
 
 use crate::common::{compiled, messages};
@@ -58,10 +60,8 @@ fn parses_a_full_file() {
         BenefitKind::Unit { steps, .. } => steps[0].1.clone(),
         other => panic!("{other:?}"),
     };
-    assert!(matches!(reward(wine), RewardSpec::Percent(rate) if rate.to_string() == "12.5%"));
-    assert!(
-        matches!(reward(soap), RewardSpec::Amount(off) if off.text == "0.40" && off.line == 27)
-    );
+    assert_matches!(reward(wine), RewardSpec::Percent(rate) if rate.to_string() == "12.5%");
+    assert_matches!(reward(soap), RewardSpec::Amount(off) if off.text == "0.40" && off.line == 27);
     assert_eq!(compiled(FULL).len(), 3);
     assert!(
         PromotionFile::parse("schema = 1")

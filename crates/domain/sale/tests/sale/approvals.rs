@@ -1,5 +1,7 @@
 //! Tests of remote approval: making a request, approving it and executing the command.
 
+use std::assert_matches;
+
 use catalog::Role;
 use model::{Approver, Event, Pin, Refusal, SessionEvent};
 use sale::{OpenApprovalRequest, approve_remotely, wrong_pin_events};
@@ -133,10 +135,10 @@ fn approver_authenticates_at_their_own_lane() {
         &Refusal::WrongPin,
         &lane.context(),
     );
-    assert!(matches!(
+    assert_matches!(
         noted[..],
         [Event::Session(SessionEvent::SignInFailed { .. })]
-    ));
+    );
     let noted = wrong_pin_events(
         &lane.register,
         &"102".into(),
@@ -158,9 +160,7 @@ fn approved_command_runs_only_once() {
             "line 1 now at 1.50 by 102: dented",
         ],
     );
-    assert!(
-        matches!(&done[0], Event::Session(SessionEvent::Approved { reason, .. }) if reason == "dented")
-    );
+    assert_matches!(&done[0], Event::Session(SessionEvent::Approved { reason, .. }) if reason == "dented");
     lane.append(done);
     let again = apply_approval(&lane, &price);
     assert_eq!(again, Err(Refusal::ApprovalWithdrawn.into()));

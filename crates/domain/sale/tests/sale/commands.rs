@@ -1,5 +1,7 @@
 //! Given/when/then tests for the cases that the files in `tests/scenarios` leave out.
 
+use std::assert_matches;
+
 use catalog::BookVersion;
 use model::{CART_LINES_MAX, Event, Refusal, Register, SessionEvent};
 use money::Unit;
@@ -79,10 +81,10 @@ fn former_employee_finishes_the_sale_and_is_signed_out() {
     lane.reference.former_employees.insert("101".into());
     lane.run("scan yogurt / cash");
     lane.assert_refuses("scan yogurt", Refusal::NotSignedIn);
-    assert!(matches!(
+    assert_matches!(
         lane.journal.last(),
         Some(Event::Session(SessionEvent::SignedOut { .. }))
-    ));
+    );
     assert_eq!(lane.register.cashier, None);
     lane.assert_refuses("in 101 7391", Refusal::WrongPin);
     lane.run("in 102 7391 / scan yogurt");
@@ -311,7 +313,7 @@ fn voiding_the_sale() {
 fn nothing_is_added_while_paying() {
     for when in ["scan 4011 x 1", "scan nothing", "age 21", "line 1 x 2"] {
         let refusal = refuse(PAYING, when, "Payment has started: 1.00 of 2.15 is paid");
-        assert!(matches!(refusal, Refusal::Paying { .. }));
+        assert_matches!(refusal, Refusal::Paying { .. });
     }
     refuse(PAYING, "open", "A sale is open");
     refuse(PAYING, "out", "A sale is open");

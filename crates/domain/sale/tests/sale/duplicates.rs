@@ -1,5 +1,7 @@
 //! Tests of voiding a duplicate receipt, which moves no money.
 
+use std::assert_matches;
+
 use model::{CardEvent, CartEvent, DuplicateReceipt, Event, Refusal, Tender};
 use sale::void_duplicate;
 use testkit::assert_refused;
@@ -73,10 +75,7 @@ fn a_lane_without_a_terminal_gives_credit_for_a_charge() {
 
     let events = void_second(&lane, &[]).unwrap();
     lane.append(events);
-    assert!(matches!(
-        lane.receipt().tenders[..],
-        [Tender::StoreCredit { .. }]
-    ));
+    assert_matches!(lane.receipt().tenders[..], [Tender::StoreCredit { .. }]);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Tests of a lane whose connected terminal cannot be reached, or has not answered.
 
+use std::assert_matches;
+
 use model::CardOperation;
 
 use crate::fixture::{Lane, usd};
@@ -46,7 +48,7 @@ fn during_an_outage_payments_skip_the_terminal_and_its_refunds_do_not() {
 
     lane.run("with standalone / return 3-000001 1 / with card");
     let request = &lane.register.cards.in_flight.as_ref().unwrap().request;
-    assert!(matches!(request.operation, CardOperation::Refund { .. }));
+    assert_matches!(request.operation, CardOperation::Refund { .. });
 
     lane.run("terminal fails");
     assert_eq!(lane.cart().standalone_request, None);

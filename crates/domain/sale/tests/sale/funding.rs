@@ -1,5 +1,6 @@
 //! Tests of funding: every refund goes back to the tender that paid, however returns and exchanges are combined.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
@@ -257,7 +258,7 @@ fn a_settled_card_deposit_is_refunded_when_the_order_is_canceled() {
     let lane = &mut lane_with("", &format!("{order} / resume S3-1 / untender 1"));
     lane.run("terminal declines");
     let request = &lane.register.cards.in_flight.as_ref().unwrap().request;
-    assert!(matches!(request.operation, CardOperation::Refund { .. }));
+    assert_matches!(request.operation, CardOperation::Refund { .. });
     assert_eq!(request.operation.amount(), usd(4000));
     let events = lane.submit("terminal approves").unwrap();
     let refunded = events.iter().find_map(|event| match event {

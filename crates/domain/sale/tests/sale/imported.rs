@@ -1,6 +1,8 @@
 //! Tests sales of imported items: taxes per authority, compound taxes, rounding, fractional prices, archived
 //! items and cash back.
 
+use std::assert_matches;
+
 use catalog::{Import, ImportPlan, ItemCode, Record};
 use itertools::Itertools;
 use model::Refusal;
@@ -517,7 +519,7 @@ fn a_price_list_finds_the_second_item_with_a_number_by_its_name() {
     .read_into(&mut plan, &lane.reference, usize::MAX);
 
     let records = records(plan, &lane.reference);
-    assert!(matches!(&records[..], [Record::Item(item)] if item.description == "Scarf B"));
+    assert_matches!(&records[..], [Record::Item(item)] if item.description == "Scarf B");
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Tests of kits that pass on their components' age limits, recalls, serial numbers and taxes.
 
+use std::assert_matches;
+
 use catalog::{Item, ItemCode, ItemId, KitPart, SellingOptions};
 use model::{Event, LimitedResource, Receipt, Refusal, StockEvent};
 use testkit::assert_refused;
@@ -45,10 +47,10 @@ fn a_nested_kit_checks_age_and_recalls_and_takes_100_cans_to_76() {
         ("loop", 100, &[("loop", 1)]),
     ]);
     lane.run("stock receive 96385074 x 100");
-    assert!(matches!(
+    assert_matches!(
         lane.submit("scan case"),
         Err(Refusal::AgeCheck { years: 21, .. })
-    ));
+    );
     assert_eq!(lane.price_check("case").unwrap().age_min, Some(21));
     lane.run("open / age 21 / scan case / cash");
     assert_eq!(

@@ -1,5 +1,7 @@
 //! Tests of the register's lock, manager access, PIN rules and returns that need only one approval.
 
+use std::assert_matches;
+
 use model::{
     Command, DrawerEvent, Event, LockReason, Pin, Refusal, ReturnCommand, ReturnedLine,
     SessionEvent, recovery_attempt_id,
@@ -29,10 +31,7 @@ fn a_locked_register_refuses_everything_but_signing_in() {
     lane.assert_refuses("in 102 2222", Refusal::WrongPin);
     assert!(lane.register.locked);
     let events = lane.submit("in 102 7391").unwrap();
-    assert!(matches!(
-        events[..],
-        [Event::Session(SessionEvent::Unlocked { .. })]
-    ));
+    assert_matches!(events[..], [Event::Session(SessionEvent::Unlocked { .. })]);
     lane.run("cash");
 }
 
@@ -65,9 +64,7 @@ fn the_register_does_not_lock_during_a_card_payment() {
 fn manager_access_covers_office_work_under_the_managers_name() {
     let mut lane = Lane::after("in 101 7391 / manager 103 7391");
     let events = lane.submit("z").unwrap();
-    assert!(
-        matches!(&events[0], Event::Drawer(DrawerEvent::ReportedZ { by, .. }) if by.0 == "103")
-    );
+    assert_matches!(&events[0], Event::Drawer(DrawerEvent::ReportedZ { by, .. }) if by.0 == "103");
     assert_eq!(cashier(&lane), "Ada");
     assert_refused!(lane.submit("manager 101 7391"), NotAllowed);
     lane.assert_refuses("manager 103 2222", Refusal::WrongPin);

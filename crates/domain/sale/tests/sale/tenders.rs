@@ -1,5 +1,7 @@
 //! Tests of each tender type, split payments, overpayment and cash rounding.
 
+use std::assert_matches;
+
 use catalog::{OfflineRule, ResourceKind};
 use itertools::Itertools;
 use model::{CartEvent, Event, LimitedResource, Refusal, Tender};
@@ -59,7 +61,7 @@ fn overpayment_rules_depend_on_the_tender() {
         "voucher 2.15; change 0.00",
     );
     let receipt = lane.receipt();
-    assert!(matches!(&receipt.tenders[0], Tender::Voucher { face, .. } if face.minor() == 1000));
+    assert_matches!(&receipt.tenders[0], Tender::Voucher { face, .. } if face.minor() == 1000);
     check(MILK, "with voucher V-1 1", "due 2.15 / voucher 1.00");
     refuse(MILK, "with voucher V-1 0", "No amount was tendered");
     refuse(MILK, "with voucher", "cannot be stored");

@@ -1,5 +1,6 @@
 //! Tests of moves, backups and restores.
 
+use std::assert_matches;
 use std::path::Path;
 
 use hq::sql::{SqlConnection, SqlRow, SqlValue, TxMode};
@@ -199,6 +200,6 @@ fn a_later_copy_fences_an_earlier_one() {
     });
     first.copy_rows().unwrap();
     second.copy_rows().unwrap();
-    assert!(matches!(first.finish(), Err(HqError::Conflict(_))));
+    assert_matches!(first.finish(), Err(HqError::Conflict(_)));
     second.finish().unwrap();
 }

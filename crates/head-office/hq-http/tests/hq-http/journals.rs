@@ -1,5 +1,6 @@
 //! Tests uploads, segments, group commit, and the lists that are derived from the journals.
 
+use std::assert_matches;
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, mpsc};
@@ -523,7 +524,7 @@ async fn a_failing_job_does_not_fail_the_others_in_its_group() {
     );
     assert!(kept.is_ok() && matches!(failed, Err(HqError::Conflict(_))));
     assert!(acks[..3].iter().all(Result::is_ok), "{acks:?}");
-    assert!(matches!(acks[3], Err(HqError::UnknownStore(_))));
+    assert_matches!(acks[3], Err(HqError::UnknownStore(_)));
     let held = hq.stores().await.unwrap();
     let held = Vec::from_iter(
         held.iter()

@@ -1,5 +1,7 @@
 //! Tests that one store can refund another store's sale and that nothing is refunded twice.
 
+use std::assert_matches;
+
 use hq_http::HttpHqLink;
 use ledger::{CartId, StoreId, Transfer};
 use model::{Event, Line, LinePortion, Portion, Receipt, ReceiptCode, SaleEvent};
@@ -256,10 +258,10 @@ async fn a_store_can_ask_about_only_so_many_receipts_per_hour() {
     let found =
         async |by: &Branch, code: &str, now_ms| hq.find_receipt(by.id(), code, now_ms).await;
     let refused = found(&thief, &a.code(), 0).await;
-    assert!(matches!(refused, Err(hq::HqError::Forbidden(_))));
+    assert_matches!(refused, Err(hq::HqError::Forbidden(_)));
     let request = RequestBalance(a.balance());
     let request = hq.handle_reservations(thief.id(), request, 0);
-    assert!(matches!(request.await, Err(hq::HqError::Forbidden(_))));
+    assert_matches!(request.await, Err(hq::HqError::Forbidden(_)));
     // Repeated questions, the store's own receipts, other stores and the next hour are not affected.
     found(&thief, &code(0), 0).await.unwrap();
     found(&thief, NUMBER, 0).await.unwrap();

@@ -1,5 +1,6 @@
 //! Tests of the server's startup, its limits and its monitoring routes.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use hq_http::{HqConfig, ServeError, serve};
@@ -123,6 +124,6 @@ async fn two_servers_cannot_share_a_port_or_a_sqlite_directory() {
     let mut same_port = config(dir.path());
     same_port.listen = office.local_addr();
     let error = serve(same_port).await.err().unwrap();
-    assert!(matches!(error, ServeError::PortInUse { .. }));
+    assert_matches!(error, ServeError::PortInUse { .. });
     assert_contains(error, "choose another address");
 }

@@ -1,5 +1,6 @@
 //! Tests of balances and coupons that stores share, including attacks with an enrolled lane's key.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use hq::HqError;
@@ -238,10 +239,10 @@ async fn a_store_can_guess_only_so_many_gift_cards_per_hour() {
     let guesses = (0..hq::GIFT_CARD_LOOKUPS_MAX).map(|n| guess(format!("USD/gift:X{n}")));
     futures::future::try_join_all(guesses).await.unwrap();
     let refused = guess(CARD.to_owned()).await;
-    assert!(matches!(refused, Err(HqError::Forbidden(_))));
+    assert_matches!(refused, Err(HqError::Forbidden(_)));
     let look_up = LookUpBalance(CARD.to_owned());
     let refused = hq.handle_reservations(thief.id(), look_up, 1).await;
-    assert!(matches!(refused, Err(HqError::Forbidden(_))));
+    assert_matches!(refused, Err(HqError::Forbidden(_)));
     // Polling is not counted, so it must not reveal whether a card exists.
     let poll = PollBalance(CARD.to_owned());
     assert!(!thief.call(poll).await.is_elsewhere);

@@ -1,6 +1,7 @@
 //! Tests card payments against the terminal simulator, covering every kind of response and every way that a
 //! response can be lost.
 
+use std::assert_matches;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -143,7 +144,7 @@ fn an_unreachable_terminal_declines_only_what_it_cannot_have_received() {
     for _ in 0..2 {
         approved(recover(&self::terminal(&simulator), &late));
     }
-    assert!(matches!(&simulator.charges()[..], [only] if only.reversed));
+    assert_matches!(&simulator.charges()[..], [only] if only.reversed);
 }
 
 #[test]
@@ -217,7 +218,7 @@ fn a_reversal_on_hold_is_not_sent() {
     let deferred = reversal(2, &paid.transaction);
 
     let response = terminal.query_outcome(&deferred, TIME, "0.1.0");
-    assert!(matches!(response, CardResponse::Declined { .. }));
+    assert_matches!(response, CardResponse::Declined { .. });
     assert!(!simulator.charges()[0].reversed);
 
     approved(terminal.complete_request(&deferred, TIME, "0.1.0"));
@@ -241,7 +242,7 @@ fn an_owed_refund_outlasts_an_outage_and_never_asks_for_a_card() {
             simulator.set_offline(true);
             let impatient = Terminal::new(settings(&simulator, Duration::ZERO));
             let response = impatient.complete_request(&refund, TIME, "0.1.0");
-            assert!(matches!(response, CardResponse::Unknown { .. }));
+            assert_matches!(response, CardResponse::Unknown { .. });
             simulator.set_offline(false);
 
             let is_made = was_sent || reversals == ReversalBehavior::Accept;
@@ -290,7 +291,7 @@ fn an_approval_over_the_limit_is_reversed_once_the_terminal_is_no_longer_busy() 
     assert!(response.starts_with("unknown"), "{response}");
 
     approved(recover(&idle, &reject));
-    assert!(matches!(&simulator.charges()[..], [only] if only.reversed));
+    assert_matches!(&simulator.charges()[..], [only] if only.reversed);
 }
 
 #[test]

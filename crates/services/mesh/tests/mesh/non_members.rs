@@ -1,6 +1,7 @@
 //! Tests that non-members can do almost nothing. Some of the non-members are lanes from another store, and
 //! some speak libp2p but do not use our framing.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 
 use crate::common::{
@@ -128,10 +129,7 @@ async fn join_streams_are_accepted_only_while_joining_is_open() {
         let join = StreamClass::Join;
         let assert_closed = async || {
             let closed = within("a refusal", two.open(&one.local_peer(), join)).await;
-            assert!(matches!(
-                closed.err(),
-                Some(NetworkError::Unreachable { .. })
-            ));
+            assert_matches!(closed.err(), Some(NetworkError::Unreachable { .. }));
         };
         assert_closed().await;
 
@@ -229,7 +227,7 @@ async fn a_malformed_frame_ends_only_its_own_stream() {
     let error = read_until_error(&mut incoming_oversize.stream).await;
     assert_eq!(error, NetworkError::FrameTooLarge { bytes });
     let refused = incoming_oversize.stream.sink.send("answer".into()).await;
-    assert!(matches!(refused, Err(NetworkError::Closed(_))));
+    assert_matches!(refused, Err(NetworkError::Closed(_)));
     let mut nothing = Vec::new();
     within("its end", oversize.read_to_end(&mut nothing))
         .await

@@ -1,5 +1,6 @@
 //! Breaks the connection at every step of every operation, and compares the answer with the money that moved.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -221,11 +222,11 @@ async fn a_refund_in_doubt_is_not_added_to_one_from_the_dashboard() {
     let response = reader
         .send_request(&request, DeliveryState::MaybeSent, style)
         .await;
-    assert!(matches!(response, CardResponse::Unknown { .. }));
+    assert_matches!(response, CardResponse::Unknown { .. });
 
     for deferred in [DeliveryState::OnHold, DeliveryState::Owed] {
         let response = reader.send_request(&request, deferred, style).await;
-        assert!(matches!(response, CardResponse::Declined { .. }));
+        assert_matches!(response, CardResponse::Declined { .. });
     }
     assert_eq!(account.movements().len(), 2);
 }

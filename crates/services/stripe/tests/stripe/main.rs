@@ -3,6 +3,7 @@
 mod faults;
 mod schema;
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use cards::{
@@ -195,7 +196,7 @@ async fn another_providers_request_is_never_declined_on_a_guess() {
         DeliveryState::MaybeSent,
         TerminalPreferences::default(),
     );
-    assert!(matches!(response.await, CardResponse::Unknown { .. }));
+    assert_matches!(response.await, CardResponse::Unknown { .. });
 }
 
 #[tokio::test]

@@ -4,6 +4,7 @@
 mod downloader;
 mod world;
 
+use std::assert_matches;
 use std::time::Duration;
 
 use ledger::Fact;
@@ -193,10 +194,7 @@ fn a_refused_journal_is_reported_and_blocks_no_other() {
     assert_eq!(world.missing(), 3);
     assert!(world.hq().senders.len() < 30, "retries are spaced out");
     for lane in 0..3 {
-        assert!(matches!(
-            world.status(lane).problem,
-            Some(SyncProblem::Stuck { .. })
-        ));
+        assert_matches!(world.status(lane).problem, Some(SyncProblem::Stuck { .. }));
     }
     assert!(!world.flush(2).0);
     world.hq().refused = None;

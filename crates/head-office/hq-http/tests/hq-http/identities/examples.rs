@@ -1,5 +1,7 @@
 //! Replays single cases with the model's stores and head office.
 
+use std::assert_matches;
+
 use super::*;
 
 const HEADER: &str = "item_id,description,price,gtin";
@@ -282,10 +284,10 @@ async fn a_staff_file_changes_the_person_whom_it_names() {
 
         let mut doubled = PublishRequest::of_files("Ada", rows(&staff("7,Gus,cashier,8264")));
         doubled.change.is_confirmed = false;
-        assert!(matches!(
+        assert_matches!(
             run.hq.publish(doubled, run.now_ms).await,
             Err(hq::HqError::Question(_))
-        ));
+        );
 
         let misdirected = PublishRequest::of_files("Ada", rows("employee_id,name,left\n1,Bea,yes"));
         let refusal = run.hq.publish(misdirected, run.now_ms).await.unwrap_err();
