@@ -38,6 +38,13 @@ impl Bookkeeper {
         self.revise_offline(at, receipt, |payment| payment.is_paid = Some(is_paid));
     }
 
+    /// Returns whether the bank's last answer about a receipt's offline payment was no.
+    pub fn is_declined(&self, receipt: &str) -> bool {
+        self.offline
+            .get(receipt)
+            .is_some_and(|payment| payment.is_paid == Some(false))
+    }
+
     /// Notes that part of a receipt was refunded to its card.
     pub fn refund_card(&mut self, at: &At, receipt: &str, amount: i64) {
         self.revise_offline(at, receipt, |payment| payment.owed -= amount);

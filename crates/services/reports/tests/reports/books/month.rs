@@ -167,6 +167,17 @@ struct Purchase {
     gift_card: Option<usize>,
 }
 
+/// Returns whether a refund has gone to the terminal. That of a declined payment must not, unless a partition has kept the
+/// bank's answer from the register.
+fn is_terminal_asked(store: &Store, register: u32, is_declined: bool) -> bool {
+    let is_asked = store.register(register).cards.in_flight.is_some();
+    assert!(
+        is_asked != is_declined || store.is_partitioned(),
+        "the terminal was asked: {is_asked}, and the payment was declined: {is_declined}"
+    );
+    is_asked
+}
+
 /// A gift card in a customer's pocket. The customer overlooks refunds to it.
 struct GiftCard {
     register: u32,
@@ -681,13 +692,18 @@ impl Month {
                 self.books.refund_card(&at, &purchase.receipt.number, part);
             }
 
-            let commands = match (fund.kind.as_str(), purchase.gift_card) {
-                ("card", _) => "with card/terminal approves".to_owned(),
-                ("gift-card", Some(number)) => format!("with gift-card G-{number}"),
-                _ => "cash".to_owned(),
-            };
-            for command in commands.split('/') {
-                self.store.run(register, command);
+            match (fund.kind.as_str(), purchase.gift_card) {
+                ("card", _) => {
+                    self.store.run(register, "with card");
+                    let is_declined = self.books.is_declined(&purchase.receipt.number);
+                    if is_terminal_asked(&self.store, register, is_declined) {
+                        self.store.run(register, "terminal approves");
+                    }
+                }
+                ("gift-card", Some(number)) => self
+                    .store
+                    .run(register, &format!("with gift-card G-{number}")),
+                _ => self.store.run(register, "cash"),
             }
         }
         refunds
@@ -713,7 +729,13 @@ impl Month {
         );
         if let Some(card) = receipt.payments.iter().find(|it| it.kind == "card") {
             // A reversal covers the whole charge, whereas another terminal refunds the tip on top.
-            self.approve(register, if is_own { 0 } else { card.tip });
+            if is_terminal_asked(
+                &self.store,
+                register,
+                self.books.is_declined(&receipt.number),
+            ) {
+                self.approve(register, if is_own { 0 } else { card.tip });
+            }
             self.books
                 .refund_card(&self.at(register), &receipt.number, card.amount);
         }
