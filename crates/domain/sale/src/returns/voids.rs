@@ -7,8 +7,8 @@
 //!
 //! Cards are refunded first, one at a time. The terminal that made a charge reverses it. If a different
 //! terminal is used for an online payment, or the reversal is declined, the card gets a refund instead.
-//! The sale stays open until
-//! the last card is refunded, and like any return it can be suspended or refunded with another method.
+//! The sale stays open until the last card is refunded, and like any return it can be suspended or refunded with
+//! another method.
 
 use std::collections::BTreeMap;
 
