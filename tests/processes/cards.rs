@@ -408,88 +408,163 @@ fn refund_count(terminal: &Simulator) -> usize {
     charges.iter().filter(|it| it.refund_of.is_some()).count()
 }
 
-/// A register defers a partial refund, is switched off, and returns while its store is away. Returns the number of
-/// refunds that it has made once the store is back. The terminal cannot know of a refund that was made by hand.
-async fn refunds_after_returning_cut_off(is_refunded_by_hand: bool) -> usize {
+/// How a register with a deferred refund loses touch with the others.
+#[derive(Clone, Copy, Debug)]
+enum Absence {
+    /// It is switched off, and returns while they are off.
+    Restart,
+    /// It keeps running, but hears nothing from them.
+    Partition,
+    /// Its only peer had closed its day, but was still on. That one later opens alone, and is off again when it returns.
+    PeerOpensAlone,
+}
+
+/// Restores the terminal's line, and waits until the register has had time to act on the status of its refund.
+async fn restore_line_and_wait(terminal: &Simulator, start_lane: impl Future<Output = ()>) {
+    restore_line(terminal);
+    let was_asked = Arc::new(AtomicBool::new(false));
+    let asked = was_asked.clone();
+    terminal.set_observer(Box::new(move |message| {
+        let is_query = message["SaleToPOIRequest"]["TransactionStatusRequest"].is_object();
+        asked.fetch_or(is_query, Ordering::SeqCst);
+    }));
+
+    start_lane.await;
+    wait_until("the terminal is asked", async || {
+        was_asked.load(Ordering::SeqCst)
+    })
+    .await;
+    tokio::time::sleep(Duration::from_secs(5)).await;
+}
+
+/// Returns the number of refunds that a register has made once it is back with its store. The terminal cannot know
+/// of a refund that was made by hand.
+async fn refunds_after(absence: Absence, is_refunded_by_hand: bool) -> usize {
     let terminal = approving_terminal();
-    let refunds = || refund_count(&terminal);
-    let mut store = open_store(3, terminal.address()).await;
+    let count = match absence {
+        Absence::Restart | Absence::Partition => 3,
+        Absence::PeerOpensAlone => 2,
+    };
+    let mut store = open_store(count, terminal.address()).await;
     store.wait_connected().await;
+    let (lane, others) = store.lanes.split_last_mut().expect("there are lanes");
 
-    let lane = &store.lanes[2];
+    if matches!(absence, Absence::PeerOpensAlone) {
+        close_day(&others[0]).await;
+        lane.wait_caught_up_with(&others[0]).await;
+    }
     defer_partial_refund(lane, &terminal).await;
+    others[0].wait_for_exceptions(1).await;
 
-    store.lanes[0].wait_for_exceptions(1).await;
-    store.lanes[2].kill();
-    restore_line(&terminal);
+    match absence {
+        Absence::Restart => lane.kill(),
+        Absence::Partition => lane.process.set_frozen(true).expect("the lane runs"),
+        Absence::PeerOpensAlone => {
+            // The last register to shut down keeps the vote, so it has no doubt when it returns.
+            others[0].stop();
+            lane.stop();
+            others[0].restart().await;
+        }
+    }
 
     if is_refunded_by_hand {
-        let other = &store.lanes[0];
-        store.wait_for_leader_among(&[0, 1]).await;
+        let other = &others[0];
         let number = &other.get_json("/v1/exceptions").await[0]["number"];
         let path = format!("/v1/exceptions/{number}/settle");
         let decision = json!({ "manager": "101", "pin": "4071", "decision": "refunded by hand" });
-        other.call(other.client.post(&path, &decision)).await;
-        store.lanes[1].wait_for_exceptions(0).await;
-    }
-    store.lanes[0].kill();
-    store.lanes[1].kill();
-
-    start_with_terminal(&mut store.lanes[2], terminal.address()).await;
-    tokio::time::sleep(Duration::from_secs(8)).await;
-    assert_eq!(refunds(), 0, "the register cannot know what is still owed");
-
-    store.lanes[0].restart().await;
-    store.lanes[1].restart().await;
-    store.lanes[2]
-        .wait_for_view("the result", |view| view.register.cards.deferred.is_empty())
+        wait_until("the exception is settled", async || {
+            other.client.post(&path, &decision).await.is_ok()
+        })
         .await;
-    refunds()
+    }
+    others.iter_mut().for_each(Lane::kill);
+
+    restore_line_and_wait(&terminal, async {
+        match absence {
+            Absence::Partition => lane.process.set_frozen(false).expect("the lane runs"),
+            Absence::Restart | Absence::PeerOpensAlone => {
+                start_with_terminal(lane, terminal.address()).await;
+            }
+        }
+    })
+    .await;
+    assert_eq!(
+        refund_count(&terminal),
+        0,
+        "{absence:?}: the register cannot know what is still owed"
+    );
+
+    for other in others {
+        other.restart().await;
+    }
+    lane.wait_for_view("the result", |view| view.register.cards.deferred.is_empty())
+        .await;
+    refund_count(&terminal)
 }
 
-#[tokio::test]
-#[ignore = "slow; run with --include-ignored"]
-async fn a_register_that_returns_cut_off_makes_a_refund_only_if_it_is_still_owed() {
-    let refunds = tokio::join!(
-        refunds_after_returning_cut_off(true),
-        refunds_after_returning_cut_off(false)
-    );
+async fn close_day(lane: &Lane) {
+    lane.sign_in_as(Role::Manager).await;
+    lane.sell(ITEM).await;
+    lane.run_commands("close day").await;
+}
+
+async fn assert_refunds_only_what_is_owed(absence: Absence) {
+    let refunds = tokio::join!(refunds_after(absence, true), refunds_after(absence, false));
     assert_eq!(refunds, (0, 1));
 }
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
-async fn a_deferred_refund_does_not_wait_for_a_register_that_is_off_at_the_wall() {
-    let check = async |is_next_morning: bool| {
+async fn a_deferred_refund_is_made_only_if_still_owed_after_a_restart() {
+    assert_refunds_only_what_is_owed(Absence::Restart).await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_deferred_refund_is_made_only_if_still_owed_after_a_partition() {
+    assert_refunds_only_what_is_owed(Absence::Partition).await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_deferred_refund_is_made_only_if_still_owed_after_a_peer_has_opened_alone() {
+    assert_refunds_only_what_is_owed(Absence::PeerOpensAlone).await;
+}
+
+/// The register that is used only on Saturdays was the last to be switched off, so the other one opens without the vote.
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_deferred_refund_does_not_wait_for_a_register_that_has_been_off_all_along() {
+    let check = async |has_closed_day: bool, is_next_morning: bool| {
         let terminal = approving_terminal();
         let mut store = start_store(2, false).await;
-        store.lanes[1].stop();
-        start_with_terminal(&mut store.lanes[0], terminal.address()).await;
-        store.lanes[1].restart().await;
         store.wait_connected().await;
+        let (lane, others) = store.lanes.split_first_mut().expect("there are lanes");
 
-        if is_next_morning {
-            store.lanes[1].sign_in_as(Role::Manager).await;
-            store.lanes[1].sell(ITEM).await;
-            store.lanes[1].run_commands("close day").await;
+        if has_closed_day {
+            close_day(&others[0]).await;
+            lane.wait_caught_up_with(&others[0]).await;
         }
-        store.lanes[0].sign_in().await;
-        defer_partial_refund(&store.lanes[0], &terminal).await;
-        store.wait_replicated().await;
-        store.lanes[1].kill();
+        lane.stop();
+        others[0].kill();
+
+        start_with_terminal(lane, terminal.address()).await;
+        lane.wait_for_status("an open store", |status| status.leader.is_some())
+            .await;
+        lane.sign_in().await;
+        defer_partial_refund(lane, &terminal).await;
 
         if is_next_morning {
-            store.lanes[0].kill();
+            lane.kill();
             restore_line(&terminal);
-            start_with_terminal(&mut store.lanes[0], terminal.address()).await;
+            start_with_terminal(lane, terminal.address()).await;
         } else {
             restore_line(&terminal);
         }
 
-        store.lanes[0]
-            .wait_for_view("the result", |view| view.register.cards.deferred.is_empty())
+        lane.wait_for_view("the result", |view| view.register.cards.deferred.is_empty())
             .await;
         assert_eq!(refund_count(&terminal), 1);
     };
-    tokio::join!(check(false), check(true));
+    tokio::join!(check(true, false), check(true, true), check(false, true));
 }

@@ -406,6 +406,10 @@ pub struct PendingCardRequest {
     /// Whether the cashier has asked to cancel the request.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub canceled: bool,
+    /// The lanes that were switched off when the request was deferred, each with the next sequence number of its journal.
+    /// Such a lane cannot know of the request until it starts again, which extends its journal.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lanes_off: Vec<(crate::LaneId, u64)>,
 }
 
 /// The register's state for card payments.

@@ -471,6 +471,9 @@ by_topic! {
                 /// Why the outcome is unknown.
                 unknown_reason: String,
                 reason: String,
+                /// See [`crate::PendingCardRequest::lanes_off`].
+                #[serde(default, skip_serializing_if = "Vec::is_empty")]
+                lanes_off: Vec<(crate::LaneId, u64)>,
                 by: EmployeeId,
                 at: LocalTime,
             },

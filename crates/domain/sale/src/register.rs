@@ -511,6 +511,7 @@ fn evolve_cards(register: &mut Register, event: &CardEvent) {
                 request: request.as_ref().clone(),
                 unknown_reason: None,
                 canceled: false,
+                lanes_off: Vec::new(),
             };
             match request.operation {
                 CardOperation::Reverse {
@@ -544,6 +545,7 @@ fn evolve_cards(register: &mut Register, event: &CardEvent) {
         CardEvent::CardDeferred {
             request,
             unknown_reason,
+            lanes_off,
             ..
         } => {
             cards
@@ -553,6 +555,7 @@ fn evolve_cards(register: &mut Register, event: &CardEvent) {
                 request: request.as_ref().clone(),
                 unknown_reason: Some(unknown_reason.clone()),
                 canceled: false,
+                lanes_off: lanes_off.clone(),
             });
         }
     }

@@ -255,6 +255,11 @@ pub trait LiveQueries {
         Vec::new()
     }
 
+    /// Like [`LiveQueries::journal_ends`], for the lanes that are switched off, as opposed to merely cut off.
+    fn lanes_off(&self) -> Vec<(LaneId, u64)> {
+        Vec::new()
+    }
+
     /// Returns the open sale of the lane with this number, unless it was taken over.
     fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
         None

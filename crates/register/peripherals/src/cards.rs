@@ -73,8 +73,6 @@ struct CardTerminalActor {
     last_aborted: u64,
     display: CustomerDisplay,
     outage: Outage,
-    /// The number of the last request from before this actor started.
-    last_before_start: u64,
     /// Whether the lane was down or stalled while the open request was in flight.
     was_stalled: bool,
 }
@@ -134,13 +132,12 @@ async fn send_new_request(
 }
 
 /// Asks for the outcome of a deferred refund, and makes the refund if it has not happened and is still owed.
-/// `was_down` says whether the lane has restarted since the request.
 async fn complete_refund(
     terminal: &dyn CardTerminal,
     payments: &dyn CardPayments,
     services: &Services,
+    deferred: &PendingCardRequest,
     request: &CardRequest,
-    was_down: bool,
     style: TerminalPreferences,
 ) -> CardResponse {
     let found = terminal
@@ -150,22 +147,22 @@ async fn complete_refund(
         return found;
     }
 
-    // A manager may have refunded the customer while this lane was down.
-    if was_down && !payments.is_current().await {
-        let reason = "the lane has not caught up with its store".to_owned();
-        return CardResponse::Unknown { reason };
-    }
+    // A manager at another lane may have decided to refund the customer by hand.
+    let knows_decisions = payments.knows_decisions(deferred).await;
 
     let lane = services.identity.lane;
     match services
         .tentative
         .view(|store| store.is_refund_owed(lane, request))
     {
-        Ok(true) => {
+        Ok(true) if knows_decisions => {
             terminal
                 .send_request(request, DeliveryState::Owed, style)
                 .await
         }
+        Ok(true) => CardResponse::Unknown {
+            reason: "the lane cannot reach every lane that may know of the refund".to_owned(),
+        },
         Ok(false) => found,
         Err(error) => CardResponse::Unknown {
             reason: error.to_string(),
@@ -196,7 +193,6 @@ impl CardTerminalActor {
             terminal,
             sent: sent.collect(),
             last_aborted: 0,
-            last_before_start: cards.last_number,
             was_stalled: cards.in_flight.is_some(),
             register,
         }
@@ -281,9 +277,12 @@ impl CardTerminalActor {
         let register = &now.register;
         let request = self.next_request(&register.cards, is_busy)?;
 
-        let is_deferred_refund = register.cards.deferred.contains_key(&request.number)
-            && request.operation.pays_back()
-            && !request.operation.is_unattended();
+        let deferred_refund = if request.operation.pays_back() && !request.operation.is_unattended()
+        {
+            register.cards.deferred.get(&request.number).cloned()
+        } else {
+            None
+        };
         let delivery = if self.sent.contains_key(&request.number) || request.inherited.is_some() {
             DeliveryState::MaybeSent
         } else {
@@ -305,7 +304,6 @@ impl CardTerminalActor {
         let payments = self.register.payments.clone();
         let services = self.services.clone();
         let number = request.number;
-        let was_down = number <= self.last_before_start;
         let style = self.preferences();
         let taken_over_by = self.wait_until_sendable(now.seq, cart.map(Cart::takeover_id));
         Some(Box::pin(async move {
@@ -322,8 +320,8 @@ impl CardTerminalActor {
                 None if delivery == DeliveryState::NotSent => {
                     send_new_request(&*terminal, &*payments, request, style).await
                 }
-                None if is_deferred_refund => {
-                    complete_refund(&*terminal, &*payments, &services, &request, was_down, style)
+                None if let Some(deferred) = &deferred_refund => {
+                    complete_refund(&*terminal, &*payments, &services, deferred, &request, style)
                         .await
                 }
                 None => terminal.send_request(&request, delivery, style).await,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use api::CommandResult;
 use async_trait::async_trait;
 use ledger::Seq;
-use model::{CardResponse, Event, Register, Totals, UnavailablePromotion};
+use model::{CardResponse, Event, PendingCardRequest, Register, Totals, UnavailablePromotion};
 use money::Money;
 use promotions::Hint;
 use schemars::JsonSchema;
@@ -67,7 +67,7 @@ pub trait CardPayments: Send + Sync {
     /// Waits until the lane has applied what the store and the other lanes know. If it is cut off, that ends after `limit`.
     async fn catch_up(&self, limit: Duration);
 
-    /// Returns whether the lane has applied every decision that a manager has made so far. A lane that cannot reach
-    /// every open lane says no at once.
-    async fn is_current(&self) -> bool;
+    /// Returns whether the lane has applied every decision that a manager may have made about a deferred request. It
+    /// says no at once if it cannot reach a lane that may know of the request.
+    async fn knows_decisions(&self, deferred: &PendingCardRequest) -> bool;
 }

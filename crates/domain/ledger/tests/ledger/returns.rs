@@ -257,6 +257,7 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
                 request: Box::new(request.clone()),
                 unknown_reason: reason(),
                 reason: "closing time".to_owned(),
+                lanes_off: Vec::new(),
                 by: "102".into(),
                 at: fixed_time(),
             }),

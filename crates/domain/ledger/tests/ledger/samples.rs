@@ -541,6 +541,7 @@ fn card_events() -> Vec<Event> {
             request: new_request(pay),
             unknown_reason: "no answer".to_owned(),
             reason: "closing time".to_owned(),
+            lanes_off: Vec::new(),
             by: by(),
             at,
         },

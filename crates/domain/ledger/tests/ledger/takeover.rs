@@ -100,6 +100,7 @@ fn deferred(request: Box<CardRequest>) -> Event {
         request,
         unknown_reason: "no answer".to_owned(),
         reason: "a queue".to_owned(),
+        lanes_off: Vec::new(),
         by: "101".into(),
         at: fixed_time(),
     })

@@ -254,6 +254,7 @@ impl Decider<'_> {
             request: Box::new(open.request.clone()),
             unknown_reason: unknown_reason.clone(),
             reason: require_reason(reason)?,
+            lanes_off: self.live.lanes_off(),
             by: self.operator.id(),
             at: self.now,
         })];

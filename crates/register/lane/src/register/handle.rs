@@ -221,8 +221,9 @@ impl CardPayments for RegisterHandle {
         self.sources.catch_up(limit).await;
     }
 
-    async fn is_current(&self) -> bool {
-        self.sources.is_current().await.unwrap_or_else(|error| {
+    async fn knows_decisions(&self, deferred: &model::PendingCardRequest) -> bool {
+        let known = self.sources.knows_decisions(&deferred.lanes_off).await;
+        known.unwrap_or_else(|error| {
             tracing::warn!(%error, "failed to check whether this lane has caught up");
             false
         })

@@ -107,6 +107,26 @@ impl LiveQueries for LaneQueries<'_> {
             .collect()
     }
 
+    fn lanes_off(&self) -> Vec<(LaneId, u64)> {
+        let core = &self.sources.core;
+        let read = || {
+            let absent = self.store.absent_since_opening()?;
+
+            let mut off = Vec::new();
+            for peer in self.store.lanes()? {
+                let has_left = peer.closed
+                    || absent.contains(&peer.lane)
+                    || self.store.is_resting(peer.lane)?;
+                let is_peer = peer.is_member() && peer.lane != core.identity.lane;
+                if is_peer && has_left && !core.replica.can_reach(&peer) {
+                    off.push((peer.lane, core.journal.head(peer.lane).next_seq));
+                }
+            }
+            Ok(off)
+        };
+        self.store.defer_error(read()).unwrap_or_default()
+    }
+
     fn open_sale(&self, lane: u32) -> Option<OpenSale> {
         self.store
             .open_sale(lane)

@@ -1,4 +1,4 @@
-//! Finds out what other lanes have done while this one was down, before it acts on a card request from that time.
+//! Finds out what other lanes have done while this one was down or cut off, before it acts on an earlier card request.
 //!
 //! Waiting for the store's log is not enough. A lane that is the only voter has all of that at once, while a takeover or
 //! a manager's decision is still only in the journal of a peer. This lane therefore commits its peers' entries itself.
@@ -19,7 +19,7 @@ use super::queries::LaneQueries;
 const CONNECT_WAIT_MAX: Duration = Duration::from_secs(3);
 /// How much longer a lane waits while it is receiving what it has missed, which can be several days.
 const BACKLOG_WAIT_MAX: Duration = Duration::from_secs(15);
-/// The timeout of [`NeedSources::is_current`], during which the card terminal is not free for a customer.
+/// The timeout of [`NeedSources::knows_decisions`], during which the card terminal is not free for a customer.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl NeedSources {
@@ -45,18 +45,33 @@ impl NeedSources {
         }
     }
 
-    /// Returns whether this lane has applied every decision that the store or a peer has made so far.
-    pub(super) async fn is_current(&self) -> Result<bool, LaneError> {
+    /// Returns whether this lane has applied every decision that may have been made about a deferred card request.
+    /// See [`model::PendingCardRequest::lanes_off`].
+    pub(super) async fn knows_decisions(
+        &self,
+        lanes_off: &[(LaneId, Seq)],
+    ) -> Result<bool, LaneError> {
         let core = &self.core;
-        if !core.has_quorum() || !self.can_reach_open_lanes()? {
+        if !core.has_quorum() || !self.can_reach_informed_lanes(lanes_off)? {
             return Ok(false);
         }
 
+        // The peers' journals may show that another lane has been started.
         let applied = core.timeout(CHECK_TIMEOUT, self.apply_journals()).await;
-        let is_provisional = core
-            .state
-            .view(|store| Ok(core.reservations(&[], store).is_provisional()))?;
-        Ok(applied.transpose()?.is_some() && !is_provisional)
+        Ok(applied.transpose()?.is_some() && self.can_reach_informed_lanes(lanes_off)?)
+    }
+
+    /// Whether every other lane can be reached, unless it has been off since a card request was deferred.
+    fn can_reach_informed_lanes(&self, lanes_off: &[(LaneId, Seq)]) -> Result<bool, LaneError> {
+        let core = &self.core;
+        // A lane that opens alone can learn of the request from head office, which then has the newer vote.
+        let may_lack_starts =
+            self.chain.has_head_office() && core.replica.lineage().is_provisional();
+
+        Ok(self.peers()?.iter().all(|peer| {
+            let end = (peer.lane, core.journal.head(peer.lane).next_seq);
+            core.replica.can_reach(peer) || (lanes_off.contains(&end) && !may_lack_starts)
+        }))
     }
 
     /// Gives up early if the state cannot be read, because waiting would not help.
