@@ -87,7 +87,7 @@ impl Rules<'_> {
             return self.put_early_settlements(early);
         };
         if record.settled.is_some() {
-            return Ok(());
+            return self.warn_of_second_refund(&record);
         }
 
         if record.kind == ExceptionKind::ReservationsStranded

@@ -9,18 +9,27 @@ use model::{
 };
 
 use crate::log::apply::Rules;
-use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Subject};
+use crate::state::store::encode;
+use crate::{Entry, ExceptionKind, ExceptionRecord, Result, Settlement, StoreView, Subject, Table};
+
+/// Returns the key of the warning that is due if a manager also settles a refund that has gone through.
+fn late_refund_key(subject: Subject) -> Vec<u8> {
+    [b"late-refund/".as_slice(), &encode(&subject)].concat()
+}
 
 impl StoreView<'_> {
+    fn card_in_doubt(&self, request: &CardRequest) -> Result<Vec<ExceptionRecord>> {
+        let subject = Subject::of(&request.reference);
+        let mut records = self.exception_list()?;
+        records.retain(|it| it.kind == ExceptionKind::CardInDoubt && it.subject == subject);
+        Ok(records)
+    }
+
     /// Returns whether `lane` must still make a refund that it has deferred. It must not once a manager has settled the
     /// matter, or another lane has taken the sale over, because the customer may have their money already.
     pub fn is_refund_owed(&self, lane: LaneId, request: &CardRequest) -> Result<bool> {
-        let subject = Subject::of(&request.reference);
-        let is_settled = self.exception_list()?.iter().any(|raised| {
-            raised.kind == ExceptionKind::CardInDoubt
-                && raised.subject == subject
-                && raised.settled.is_some()
-        });
+        let raised = self.card_in_doubt(request)?;
+        let is_settled = raised.iter().any(|it| it.settled.is_some());
 
         // A charge can be reversed only once, whoever asks.
         let is_reversal = request.operation.reversed().is_some();
@@ -81,6 +90,12 @@ impl Rules<'_> {
                     return Ok(());
                 }
 
+                if let (CardOperation::Refund { .. }, CardResponse::Approved { .. }) =
+                    (&request.operation, response)
+                {
+                    self.record_late_refund(request)?;
+                }
+
                 if !matches!(response, CardResponse::Unknown { .. }) {
                     self.settle_card_exception(
                         ExceptionKind::CardInDoubt,
@@ -126,6 +141,39 @@ impl Rules<'_> {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Records that a deferred refund has gone through. Unlike a reversal, it can also be made by hand.
+    fn record_late_refund(&mut self, request: &CardRequest) -> Result<()> {
+        let warning = in_doubt_note(request)
+            .followed_by(exception::CARD_DONE.note())
+            .followed_by(exception::MAYBE_REFUNDED_TWICE.note());
+        let subject = Subject::of(&request.reference);
+        self.put_row(Table::Meta, late_refund_key(subject), &warning)?;
+
+        for raised in self.view().card_in_doubt(request)? {
+            let settled = raised.settled.as_ref();
+            if settled.is_some_and(|settled| settled.by != Settlement::BY_RULE) {
+                self.warn_of_second_refund(&raised)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reports that a manager has settled `raised`, if it is about a refund that has also gone through.
+    pub fn warn_of_second_refund(&mut self, raised: &ExceptionRecord) -> Result<()> {
+        if raised.kind != ExceptionKind::CardInDoubt {
+            return Ok(());
+        }
+        let key = late_refund_key(raised.subject);
+        let Some(warning) = self.row(Table::Meta, &key)? else {
+            return Ok(());
+        };
+
+        self.remove_row(Table::Meta, &key)?;
+        let kind = ExceptionKind::CardResolved;
+        self.raise_about(kind, Subject::of(&key), raised.lane, raised.seq, warning)
+            .map(drop)
     }
 
     /// Reports the outcome of a deferred request. The exception is settled once a receipt or a reversal accounts for the

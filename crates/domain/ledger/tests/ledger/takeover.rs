@@ -687,6 +687,36 @@ fn a_deferred_refund_is_owed_until_someone_else_may_have_made_it() {
     }
 }
 
+#[test]
+fn a_refund_that_a_manager_has_also_settled_is_reported_in_any_order() {
+    let request = card_request(
+        card_refund(500, &approval(500, "x", false).transaction),
+        None,
+    );
+
+    for (steps, warnings) in [("r", 0), ("s", 0), ("sr", 1), ("rs", 1), ("rss", 1)] {
+        let mut sale = Sale::new();
+        sale.write(0, deferred(request.clone()));
+        let settlement = sale.store.settlement(1);
+
+        for step in steps.chars() {
+            if step == 'r' {
+                sale.write(0, card_responded(&request, approved("y"), true));
+            } else {
+                sale.store.decide('c', settlement.clone());
+            }
+        }
+
+        let text = messages(&sale);
+        assert_eq!(
+            text.matches("received it twice").count(),
+            warnings,
+            "{steps}"
+        );
+        assert_eq!(open_exceptions(&sale.store).len(), warnings, "{text}");
+    }
+}
+
 fn messages(sale: &Sale) -> String {
     let open = open_exceptions(&sale.store).into_iter();
     Vec::from_iter(open.map(|it| it.message.to_string())).join("\n")
