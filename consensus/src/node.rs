@@ -448,7 +448,8 @@ impl Consensus {
                 return Err(ProposeError::NoQuorum);
             }
 
-            let write = Box::pin(inner.raft.client_write(Payload(payload.into())));
+            let block = Payload(wire::pack_block(&payload).into());
+            let write = Box::pin(inner.raft.client_write(block));
             match timeout(
                 inner.clock.as_ref(),
                 inner.liveness.timing().propose_timeout,

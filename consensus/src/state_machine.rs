@@ -7,6 +7,7 @@
 //! Most transactions are not synced, because the log can repeat them. Those that create the store or change its
 //! members are, so that a node that loses its log still has a state from which to start an epoch.
 
+use std::borrow::Cow;
 use std::io;
 
 use futures::{Stream, StreamExt};
@@ -250,7 +251,14 @@ fn apply(
     let answer = match &entry.payload {
         EntryPayload::Blank => Vec::new(),
         EntryPayload::Normal(_) if failpoints::every(40, "apply-skips-an-entry") => Vec::new(),
-        EntryPayload::Normal(payload) => applier.apply(state, entry.log_id.index(), &payload.0)?,
+        EntryPayload::Normal(block) => {
+            // The applier refuses an empty payload like any other that it cannot decode, and does so on every lane.
+            let payload = wire::unpack_block(&block.0).unwrap_or_else(|error| {
+                tracing::error!(%error, index = entry.log_id.index(), "a log entry is malformed");
+                Cow::Borrowed(&[])
+            });
+            applier.apply(state, entry.log_id.index(), &payload)?
+        }
         EntryPayload::Membership(membership) => {
             let stored = StoredMembership::new(Some(entry.log_id), membership.clone());
             state.set_private(MEMBERSHIP_KEY, &encode(&stored))?;

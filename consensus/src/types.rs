@@ -20,7 +20,8 @@ pub struct Member {
     pub name: String,
 }
 
-/// An encoded proposal. It is opaque to this crate, and the applier decodes it as a ledger command.
+/// An encoded proposal, as a [block](wire::pack_block). It is opaque to this crate, and the applier decodes it as a
+/// ledger command.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Display)]
 #[display("{} bytes", _0.len())]
 pub struct Payload(pub Bytes);

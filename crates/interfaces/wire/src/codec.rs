@@ -10,7 +10,7 @@ pub const WIRE_FORMAT: u8 = 1;
 /// Replaces the format byte in a message that is compressed. The rest is a zstd frame that holds the message.
 const COMPRESSED_FORMAT: u8 = 0x80 | WIRE_FORMAT;
 /// Smaller messages are not worth compressing.
-const COMPRESSED_BYTES_MIN: usize = 512;
+pub(crate) const COMPRESSED_BYTES_MIN: usize = 512;
 /// Larger requests are not compressed, so that a request never takes much more memory than it has been charged for.
 const COMPRESSED_REQUEST_BYTES_MAX: usize = 64 * 1024;
 /// The zstd level. Higher levels save about 5% and are much slower.

@@ -6,6 +6,7 @@
 //! holds back a new message or field until all lanes can read it. A request of an unknown kind gets a
 //! [`LaneResponse::Refused`] instead of being ignored. This crate performs no I/O.
 
+mod block;
 mod codec;
 mod customers;
 mod enrollment;
@@ -19,6 +20,7 @@ mod publications;
 mod stock;
 mod upload;
 
+pub use block::{pack_block, unpack_block};
 pub use catalog::CustomerId;
 pub use codec::{
     MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, decode_compressed, decode_request, encode,

@@ -1,7 +1,7 @@
 //! The rows that have changed since they were last written to the state's B-tree.
 //!
 //! A sale changes about 40 small rows, each on another page. A transaction therefore appends its rows to the table
-//! `recent` as one record, and [`RecentRows`] keeps them in memory. From time to time, a transaction *writes back* all
+//! `recent` as one compressed record, and [`RecentRows`] keeps them in memory. From time to time, a transaction *writes back* all
 //! of them to the table `kv`, which starts a new *generation*.
 //!
 //! Invariants:
@@ -40,7 +40,7 @@ pub(crate) struct RecentRows {
     generation: i64,
     /// `None` marks a deleted row.
     rows: RedBlackTreeMapSync<Key, Option<Vec<u8>>>,
-    /// The total size of the records.
+    /// The total size of the records before compression.
     bytes: usize,
 }
 
@@ -67,8 +67,8 @@ impl RecentRows {
                 return Err(unreadable());
             }
 
-            let bytes = blob_column(record, 1)?;
-            for row in read_rows(bytes).ok_or_else(unreadable)? {
+            let bytes = wire::unpack_block(blob_column(record, 1)?).map_err(|_| unreadable())?;
+            for row in read_rows(&bytes).ok_or_else(unreadable)? {
                 recent.set(key_of(row.table, row.key), row.value.get(1..));
             }
             recent.bytes += bytes.len();
@@ -155,7 +155,7 @@ impl RecentRows {
         run_cached(
             connection,
             "INSERT INTO recent (rows) VALUES (?1)",
-            [record],
+            [wire::pack_block(&record)],
         )
     }
 
