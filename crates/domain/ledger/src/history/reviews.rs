@@ -146,6 +146,7 @@ impl Rules<'_> {
                         amount,
                     }
                     .note();
+                    self.mark_paid_back_twice(&*receipt.id)?;
                     self.raise_for_store(ExceptionKind::ReturnedTwice, message)?;
                 }
                 Ok(())

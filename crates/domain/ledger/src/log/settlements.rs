@@ -87,7 +87,7 @@ impl Rules<'_> {
             return self.put_early_settlements(early);
         };
         if record.settled.is_some() {
-            return self.warn_of_second_refund(&record);
+            return self.warn_of_second_correction(&record);
         }
 
         if record.kind == ExceptionKind::ReservationsStranded

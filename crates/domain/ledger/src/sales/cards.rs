@@ -7,14 +7,20 @@ use i18n::{Note, exception};
 use model::{
     CardEvent, CardOperation, CardRequest, CardResponse, Event, LaneId, LocalTime, Receipt,
 };
+use serde::Serialize;
 
 use crate::log::apply::Rules;
 use crate::state::store::encode;
 use crate::{Entry, ExceptionKind, ExceptionRecord, Result, Settlement, StoreView, Subject, Table};
 
-/// Returns the key of the warning that is due if a manager also settles a refund that has gone through.
-fn late_refund_key(subject: Subject) -> Vec<u8> {
-    [b"late-refund/".as_slice(), &encode(&subject)].concat()
+/// Returns the key of the warning that is due if a manager also settles a deferred request that has gone through.
+fn late_approval_key(subject: Subject) -> Vec<u8> {
+    [b"late-approval/".as_slice(), &encode(&subject)].concat()
+}
+
+/// Returns the key of the marker for a receipt, or a return's cart, that has been paid back more than once.
+fn paid_twice_key(subject: impl Serialize) -> Vec<u8> {
+    [b"paid-back-twice/".as_slice(), &encode(&subject)].concat()
 }
 
 impl StoreView<'_> {
@@ -26,14 +32,22 @@ impl StoreView<'_> {
     }
 
     /// Returns whether `lane` must still make a refund that it has deferred. It must not once a manager has settled the
-    /// matter, or another lane has taken the sale over, because the customer may have their money already.
+    /// matter, or another lane has taken the sale over or paid it back too, because the customer may have their money already.
     pub fn is_refund_owed(&self, lane: LaneId, request: &CardRequest) -> Result<bool> {
         let raised = self.card_in_doubt(request)?;
         let is_settled = raised.iter().any(|it| it.settled.is_some());
 
+        let mut is_paid_twice = self.has_row(Table::Meta, paid_twice_key(request.cart))?;
+        if let Some(source) = request.operation.source() {
+            is_paid_twice |= self.has_row(Table::Meta, paid_twice_key(&*source.receipt))?;
+        }
+        if is_settled || is_paid_twice {
+            return Ok(false);
+        }
+
         // A charge can be reversed only once, whoever asks.
         let is_reversal = request.operation.reversed().is_some();
-        Ok(!is_settled && (is_reversal || !self.was_card_handed_over(lane, request.cart)?))
+        Ok(is_reversal || !self.was_card_handed_over(lane, request.cart)?)
     }
 }
 
@@ -67,6 +81,8 @@ impl Rules<'_> {
                 }
                 if request.operation.pays_back() {
                     message = message.followed_by(exception::REFUND_COUNTED.note());
+                } else if matches!(request.operation, CardOperation::Pay { .. }) {
+                    message = message.followed_by(exception::CHARGE_WILL_BE_REVERSED.note());
                 }
 
                 let (lane, seq) = entry.id();
@@ -90,10 +106,8 @@ impl Rules<'_> {
                     return Ok(());
                 }
 
-                if let (CardOperation::Refund { .. }, CardResponse::Approved { .. }) =
-                    (&request.operation, response)
-                {
-                    self.record_late_refund(request)?;
+                if matches!(response, CardResponse::Approved { .. }) {
+                    self.record_late_approval(request)?;
                 }
 
                 if !matches!(response, CardResponse::Unknown { .. }) {
@@ -143,29 +157,41 @@ impl Rules<'_> {
         }
     }
 
-    /// Records that a deferred refund has gone through. Unlike a reversal, it can also be made by hand.
-    fn record_late_refund(&mut self, request: &CardRequest) -> Result<()> {
+    /// Records that a receipt, or the return in a cart, has been paid back more than once. That stops its deferred refunds.
+    pub fn mark_paid_back_twice(&mut self, subject: impl Serialize) -> Result<()> {
+        self.put_row(Table::Meta, paid_twice_key(subject), &true)
+    }
+
+    /// Records that a deferred request has gone through. A manager may have corrected it by hand as well.
+    fn record_late_approval(&mut self, request: &CardRequest) -> Result<()> {
+        let risk = match request.operation {
+            CardOperation::Pay { .. } => exception::MAYBE_REVERSED_TWICE,
+            CardOperation::Refund { .. } | CardOperation::Reverse { .. } => {
+                exception::MAYBE_REFUNDED_TWICE
+            }
+            CardOperation::Reject { .. } => return Ok(()),
+        };
         let warning = in_doubt_note(request)
             .followed_by(exception::CARD_DONE.note())
-            .followed_by(exception::MAYBE_REFUNDED_TWICE.note());
-        let subject = Subject::of(&request.reference);
-        self.put_row(Table::Meta, late_refund_key(subject), &warning)?;
+            .followed_by(risk.note());
 
         for raised in self.view().card_in_doubt(request)? {
+            self.put_row(Table::Meta, late_approval_key(raised.subject), &warning)?;
+
             let settled = raised.settled.as_ref();
             if settled.is_some_and(|settled| settled.by != Settlement::BY_RULE) {
-                self.warn_of_second_refund(&raised)?;
+                self.warn_of_second_correction(&raised)?;
             }
         }
         Ok(())
     }
 
-    /// Reports that a manager has settled `raised`, if it is about a refund that has also gone through.
-    pub fn warn_of_second_refund(&mut self, raised: &ExceptionRecord) -> Result<()> {
+    /// Reports that a manager has settled `raised`, if it is about a card request that has also gone through.
+    pub fn warn_of_second_correction(&mut self, raised: &ExceptionRecord) -> Result<()> {
         if raised.kind != ExceptionKind::CardInDoubt {
             return Ok(());
         }
-        let key = late_refund_key(raised.subject);
+        let key = late_approval_key(raised.subject);
         let Some(warning) = self.row(Table::Meta, &key)? else {
             return Ok(());
         };

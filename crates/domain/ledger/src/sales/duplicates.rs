@@ -96,6 +96,7 @@ impl Rules<'_> {
         let strays = store.reported_strays(second.cart)?;
 
         let mut posted_twice = Vec::new();
+        let mut is_paid_out_again = false;
         for (number, tender) in (1..).zip(&second.tenders) {
             // Card tenders need not be in `inherited`, because the terminal may have responded after the
             // takeover.
@@ -116,6 +117,7 @@ impl Rules<'_> {
                 // The other lane has handed it back, or it is being reversed.
                 posted_twice.push(number);
             } else if tender.amount().is_negative() {
+                is_paid_out_again = true;
                 let amount = -tender.amount();
                 message = message.followed_by(exception::PaidOutAgain { amount }.note());
             }
@@ -131,6 +133,10 @@ impl Rules<'_> {
 
         let mut waiting = store.pending_duplicates(lane)?;
         self.claim_duplicate_charges(second)?;
+        if is_paid_out_again {
+            self.mark_paid_back_twice(second.cart)?;
+        }
+
         let number = self.raise_about(
             ExceptionKind::FinishedTwice,
             Subject::of(second.cart),

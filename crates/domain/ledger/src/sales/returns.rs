@@ -370,6 +370,7 @@ impl Rules<'_> {
             return Ok(());
         }
 
+        self.mark_paid_back_twice(&*receipt.id)?;
         let twice = exception::RefundedTwice {
             amount: Money::from_minor(minor, receipt.change.currency()),
             receipt: &receipt.id,
@@ -394,6 +395,7 @@ impl Rules<'_> {
             return Ok(());
         }
 
+        self.mark_paid_back_twice(id)?;
         let line = line + u32::from(failpoints::is("exception-names-another-line"));
         let twice = exception::ReturnedTwice {
             line,

@@ -54,6 +54,20 @@ fn stock_and_returns_follow_the_receipts() {
 }
 
 #[test]
+fn a_deferred_refund_is_not_owed_once_its_receipt_has_been_returned_twice() {
+    let (mut store, mut a, mut b) = two_lanes();
+    let request = card_request(7, card_refund(99, &card_transaction("t-1")));
+    let is_owed = |store: &TestStore| store.view().is_refund_owed(lane('b'), &request).unwrap();
+
+    store.ingest_receipt(&mut a, sold("1-000001"));
+    store.ingest_receipt(&mut b, return_receipt("2-000001", 2000, true));
+    assert!(is_owed(&store));
+
+    store.ingest_receipt(&mut b, return_receipt("2-000002", 1000, true));
+    assert!(!is_owed(&store));
+}
+
+#[test]
 fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
     let (mut store, mut a, mut b) = two_lanes();
     let part = |item: &str, milli| catalog::KitPart {
@@ -292,7 +306,7 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
         refund,
         "whether 12.00 was refunded to the card on receipt 1-000001. Cause: no answer.",
         "It went through. No action is needed",
-        "Unless someone has made this same refund by hand",
+        "refund it there only if it is missing",
     );
     check(
         reverse,

@@ -688,19 +688,27 @@ fn a_deferred_refund_is_owed_until_someone_else_may_have_made_it() {
 }
 
 #[test]
-fn a_refund_that_a_manager_has_also_settled_is_reported_in_any_order() {
-    let request = card_request(
-        card_refund(500, &approval(500, "x", false).transaction),
-        None,
-    );
+fn a_late_approval_that_a_manager_has_also_settled_is_reported_in_any_order() {
+    let amount = usd(500);
+    let original = approval(500, "x", false).transaction;
+    let refund = card_refund(500, &original);
+    let void = CardOperation::Reverse {
+        amount,
+        original,
+        tender: None,
+        source: refund.source().cloned(),
+    };
+    let operations = [CardOperation::Pay { amount, tip: None }, refund, void];
+    let orders = [("a", 0), ("s", 0), ("sa", 1), ("as", 1), ("ass", 1)];
 
-    for (steps, warnings) in [("r", 0), ("s", 0), ("sr", 1), ("rs", 1), ("rss", 1)] {
+    for (operation, (steps, warnings)) in itertools::iproduct!(operations, orders) {
+        let request = card_request(operation, None);
         let mut sale = Sale::new();
         sale.write(0, deferred(request.clone()));
         let settlement = sale.store.settlement(1);
 
         for step in steps.chars() {
-            if step == 'r' {
+            if step == 'a' {
                 sale.write(0, card_responded(&request, approved("y"), true));
             } else {
                 sale.store.decide('c', settlement.clone());
@@ -708,12 +716,8 @@ fn a_refund_that_a_manager_has_also_settled_is_reported_in_any_order() {
         }
 
         let text = messages(&sale);
-        assert_eq!(
-            text.matches("received it twice").count(),
-            warnings,
-            "{steps}"
-        );
-        assert_eq!(open_exceptions(&sale.store).len(), warnings, "{text}");
+        let found = text.matches("had also settled").count();
+        assert_eq!(found, warnings, "{steps}: {text}");
     }
 }
 
@@ -748,6 +752,12 @@ fn a_return_that_two_lanes_completed_says_whether_it_was_paid_twice() {
             !text.contains("will void") && !text.contains(unsaid),
             "{text}"
         );
+
+        // The lane that took the sale over makes its refund only if that is the only one.
+        let original = approval(500, "z", false).transaction;
+        let request = card_request(card_refund(500, &original), None);
+        let is_owed = sale.store.view().is_refund_owed(lane('b'), &request);
+        assert_eq!(is_owed, Ok(second == "x"), "{second}");
     }
 }
 
