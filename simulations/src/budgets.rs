@@ -21,12 +21,12 @@ use crate::store::{SimProcess, Store};
 use crate::trace::{self, TraceDetail};
 
 const SALE_BUDGET: Work = Work {
-    statements: 1_640,
-    bytes_written: 775_000,
-    fsyncs: 49,
-    lan_messages: 228,
+    statements: 1_380,
+    bytes_written: 490_000,
+    fsyncs: 26,
+    lan_messages: 224,
     hq_requests: 2,
-    wakeups: 2_475,
+    wakeups: 2_170,
 };
 /// A minute can contain three long polls, each of which head office records. The lanes write nothing.
 const IDLE_MINUTE_BUDGET: Work = Work {

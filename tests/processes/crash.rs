@@ -8,6 +8,7 @@ use api::CommandRequest;
 use itertools::Itertools;
 use lane_http::LaneClient;
 use model::{CartEvent, Event, SaleEvent};
+use storage::OfflineJournal;
 
 use crate::common::*;
 
@@ -122,4 +123,57 @@ async fn two_hundred_kills_lose_nothing_that_was_acknowledged() {
     let journaled = store.lanes[0].journaled_receipts();
     assert_eq!(journaled, acknowledged.receipts);
     assert!(journaled.iter().all_unique(), "a receipt appears twice");
+}
+
+/// What happens to a peer after the selling lane has died.
+#[derive(Clone, Copy, Debug)]
+enum Afterward {
+    Nothing,
+    ShutDown,
+    /// It crashes once it has noticed that the lane is gone.
+    Killed,
+}
+
+/// A peer has the scans after the first one only in its memory.
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn the_scans_of_a_dead_lane_survive_at_its_only_peer() {
+    let check = async |afterward: Afterward| {
+        let mut store = start_store(2, false).await;
+        store.wait_connected().await;
+        let (peer, others) = store.lanes.split_first_mut().expect("there are lanes");
+        let seller = &mut others[0];
+
+        seller.sign_in().await;
+        for item in sample::plain_items().take(SALE_LINES) {
+            seller.scan(&item).await;
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        seller.wait_replicated().await;
+        let end = seller.status().await.journal_seq;
+        let lane = seller.view().await.lane;
+        seller.kill();
+
+        match afterward {
+            Afterward::Nothing => {}
+            Afterward::ShutDown => peer.reopen(&[]).await,
+            Afterward::Killed => {
+                wait_until("the peer has stored the scans", async || {
+                    let heads = OfflineJournal::open(&peer.dir).and_then(|it| it.heads());
+                    heads.is_ok_and(|heads| heads[&lane].next_seq > end)
+                })
+                .await;
+                peer.kill();
+                peer.restart().await;
+            }
+        }
+
+        let sales = peer.get_json("/v1/open-sales").await;
+        assert_eq!(sales[0]["lines"], SALE_LINES, "{afterward:?}");
+    };
+    tokio::join!(
+        check(Afterward::Nothing),
+        check(Afterward::ShutDown),
+        check(Afterward::Killed)
+    );
 }

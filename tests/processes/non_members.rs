@@ -53,6 +53,9 @@ fn member_requests() -> Vec<LaneRequest> {
         LaneRequest::Replicate {
             entries: Vec::new(),
         },
+        LaneRequest::Buffer {
+            entries: Vec::new(),
+        },
         LaneRequest::Propose(ByteBuf::from(command.encode())),
         LaneRequest::Raft(ByteBuf::from(b"vote for me".to_vec())),
     ]

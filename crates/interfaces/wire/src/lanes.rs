@@ -57,6 +57,10 @@ pub enum LaneRequest {
     Replicate {
         entries: Vec<Entry>,
     },
+    /// Asks the peer to keep these edits of the sender's open cart in memory. They continue what it has of that journal.
+    Buffer {
+        entries: Vec<Entry>,
+    },
     /// Asks the leader to propose this signed ledger command. See [`ledger::SignedProposal`].
     Propose(ByteBuf),
     /// Exchanges the known addresses of lanes.
@@ -171,6 +175,10 @@ pub enum LaneResponse {
     /// The entries are durable. `next` holds the next expected sequence number for each lane in the request.
     Replicated {
         next: BTreeMap<LaneId, Seq>,
+    },
+    /// The entries are in memory. `next` is the next expected sequence number.
+    Buffered {
+        next: Seq,
     },
     /// The command was committed and applied with this outcome.
     Proposed(ByteBuf),

@@ -86,6 +86,9 @@ fn requests() -> Vec<LaneRequest> {
         LaneRequest::Replicate {
             entries: vec![entry()],
         },
+        LaneRequest::Buffer {
+            entries: vec![entry()],
+        },
         LaneRequest::Propose(vec![4, 5].into()),
         LaneRequest::Contacts {
             known: vec![contact()],
@@ -231,6 +234,7 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::Replicated {
             next: BTreeMap::from([(LANE, 301)]),
         },
+        LaneResponse::Buffered { next: 301 },
         LaneResponse::Proposed(vec![6].into()),
         LaneResponse::Customers(wire::CustomerOfferReply::Wanted(vec!["700".to_owned()])),
         LaneResponse::NotLeader {

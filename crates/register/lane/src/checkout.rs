@@ -40,14 +40,14 @@ impl request::checkout::Handler for Checkout {
     type Error = LaneProblem;
 
     async fn resumable_sales(&self, _: &Caller) -> Answer<Vec<SuspendedSaleSummary>> {
-        let mut sales = self.sales_elsewhere()?;
+        let mut sales = self.sales_elsewhere().await?;
         sales.retain(|sale| sale.open_at.as_ref().is_some_and(|at| !at.is_reachable));
         sales.extend(self.suspended_sales(None, ROWS_MAX)?);
         Ok(sales)
     }
 
     async fn open_sales(&self, _: &Caller) -> Answer<Vec<SuspendedSaleSummary>> {
-        Ok(self.sales_elsewhere()?)
+        Ok(self.sales_elsewhere().await?)
     }
 
     async fn gift_card(&self, _: &Caller, number: String) -> Answer<money::Money> {
@@ -198,8 +198,10 @@ impl Checkout {
     }
 
     /// Returns the sales that are open on other lanes. Sales on unreachable lanes come first.
-    pub(crate) fn sales_elsewhere(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
+    pub(crate) async fn sales_elsewhere(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
         let core = &self.store.core;
+        core.replica.store_open_carts().await;
+
         let open = self.store.query(|queries| {
             let mut found = Vec::new();
             for lane in queries.store.lanes()? {

@@ -22,6 +22,7 @@ use crate::rpc::address_book::AddressBook;
 use crate::rpc::incarnations::IncarnationRegistry;
 use crate::rpc::relay::Router;
 use crate::rpc::rpc_client::RpcClient;
+use crate::services::cart_buffers::CartBuffers;
 use crate::services::custody::{Custody, VoteRequest};
 use crate::services::download::Downloader;
 use crate::services::download_progress::Downloads;
@@ -48,6 +49,7 @@ pub struct Core {
     pub peer_orders: Arc<Mutex<(Epoch, Vec<AppliedOrder>)>>,
     /// A cache of the keys that verify replicas.
     pub lane_keys: Arc<Mutex<ledger::LaneKeys>>,
+    pub cart_buffers: Arc<CartBuffers>,
     pub downloads: Arc<Downloads>,
     /// The committed state, as far as this lane has applied it.
     pub state: StateReader,

@@ -214,6 +214,8 @@ impl Replica {
 
     /// Gives up this lane's vote and stops its Raft node. The register must have been told to close.
     pub async fn leave(&self) {
+        self.store_open_carts().await;
+
         let (closed, has_closed) = oneshot::channel();
         // Both fail only if the lane has closed already.
         drop(
@@ -398,6 +400,16 @@ impl Replica {
     /// Whether a reachable source holds entries that this lane lacks, and their download is making progress.
     pub fn is_downloading(&self) -> bool {
         self.core.downloads.is_making_progress(&self.core.journal)
+    }
+
+    /// Makes the latest edits of the peers' open carts durable, so that the tentative state includes them.
+    pub fn store_open_carts(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.core.store_all_buffered())
+    }
+
+    /// Returns the end of the edits of a peer's open cart that this lane has only in memory.
+    pub fn buffered_end(&self, lane: LaneId) -> Option<Seq> {
+        self.core.cart_buffers.end(lane)
     }
 
     /// Briefly asks the peers for the last entries of the lane with this number.

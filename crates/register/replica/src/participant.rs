@@ -160,6 +160,7 @@ pub async fn connect(
         changes: watch::Sender::default(),
         flush_signal: FlushSignal::new(clock.clone()),
         peer_orders: Arc::default(),
+        cart_buffers: Arc::default(),
         downloads: Arc::default(),
         repairs: Arc::new(crate::services::repair_log::RepairLog::open(disk)),
         state,

@@ -1,5 +1,6 @@
 //! The services that the replica's tasks share.
 
+pub mod cart_buffers;
 pub mod custody;
 pub mod download;
 pub mod download_progress;

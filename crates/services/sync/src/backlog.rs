@@ -44,6 +44,8 @@ struct Track {
     position: Option<Position>,
     found: Option<Found>,
     index: Index,
+    /// The end of the entries that the journal's lane is known to have written, and when that last changed.
+    written: Seq,
     grew_at: Duration,
     /// Since when there has been work to do without any progress at head office.
     waiting_since: Option<Duration>,
@@ -211,9 +213,15 @@ impl Track {
                 self.index = Index::default();
             }
             self.local = journal.head;
-            self.grew_at = now;
             self.position = None;
         }
+
+        let buffered = journal.source.buffered_end(journal.lane).unwrap_or(0);
+        let written = journal.head.next_seq.max(buffered);
+        if std::mem::replace(&mut self.written, written) != written {
+            self.grew_at = now;
+        }
+
         if *remote != self.remote {
             self.remote = remote.clone();
             self.position = None;

@@ -76,6 +76,10 @@ pub trait UploadSource: Send + Sync + 'static {
         entries_max: usize,
         bytes_max: usize,
     ) -> Result<Vec<Entry>, CommittedStateError>;
+    /// Returns the end of the edits of a peer's open cart that have yet to reach this lane's journal.
+    fn buffered_end(&self, _lane: LaneId) -> Option<Seq> {
+        None
+    }
     /// If the entries before `next_seq` are sealed, returns the nearest end of a segment that is not after it.
     /// Unlike a read, this is cheap and works without the segment.
     fn sealed_position(&self, _lane: LaneId, _next_seq: Seq) -> Option<Head> {

@@ -51,6 +51,10 @@ impl UploadSource for Core {
         entries.map_err(|error| CommittedStateError(error.to_string()))
     }
 
+    fn buffered_end(&self, lane: LaneId) -> Option<Seq> {
+        self.replica.buffered_end(lane)
+    }
+
     fn sealed_position(&self, lane: LaneId, next_seq: Seq) -> Option<Head> {
         let journal = &self.journal;
         let is_sealed = next_seq <= journal.base(lane).ok()?.next_seq;

@@ -94,7 +94,7 @@ impl request::reports::Handler for Reports {
             Some(_) => self.find_z_report(register.reports_z)?,
             None => None,
         };
-        let mut unfinished = self.checkout.sales_elsewhere()?;
+        let mut unfinished = self.checkout.sales_elsewhere().await?;
         unfinished.extend(self.checkout.suspended_sales(None, SUSPENDED_MAX)?);
         Ok(Box::new(EndOfDayStatus {
             day: closed.unwrap_or(day),

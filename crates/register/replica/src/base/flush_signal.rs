@@ -3,7 +3,7 @@
 //! - Receipts, and entries that a caller is waiting for, are offered immediately.
 //! - Scans and other edits of an open cart are *deferred*: they are offered with the next entry of another
 //!   kind, which is normally the receipt. The cart survives its lane all the same, because the peers hold
-//!   replicas, and a takeover commits them.
+//!   them in memory, and a takeover commits them.
 //! - Everything else is batched for up to 50 ms.
 //!
 //! Replication to peers is batched for 10 ms unless a caller is waiting for a replica
@@ -19,8 +19,8 @@ use tokio::sync::watch;
 
 /// How long an entry may wait for a batch to fill before it is offered to the store.
 const OFFER_BATCH_DELAY: Duration = Duration::from_millis(50);
-/// How long an entry may wait before it is replicated. This is short enough for the entry to reach a peer's
-/// disk within 50 ms.
+/// How long an entry may wait before it is replicated. This is short enough for the entry to reach a peer
+/// within 50 ms.
 const REPLICA_BATCH_DELAY: Duration = Duration::from_millis(10);
 /// Flush without waiting once this many entries are pending.
 const PENDING_MAX: Seq = 64;

@@ -187,8 +187,11 @@ impl RpcHandlers {
             LaneRequest::AppliedOrder { from } => {
                 read_order(&core.state, &from).unwrap_or_else(refused)
             }
-            LaneRequest::Heads => LaneResponse::Heads(core.journal.heads()),
-            LaneRequest::Entries { lane, from } => self.entries(lane, from),
+            LaneRequest::Heads => {
+                Box::pin(core.store_all_buffered()).await;
+                LaneResponse::Heads(core.journal.heads())
+            }
+            LaneRequest::Entries { lane, from } => Box::pin(self.entries(lane, from)).await,
             LaneRequest::Segment {
                 lane,
                 first_seq,
@@ -207,6 +210,13 @@ impl RpcHandlers {
                 }
             }
             LaneRequest::Replicate { entries } => self.store_replicas(entries).await,
+            LaneRequest::Buffer { entries } => {
+                let stored = core.journal.head(lane).next_seq;
+                match core.cart_buffers.extend(lane, stored, entries) {
+                    Some(next) => LaneResponse::Buffered { next },
+                    None => refused("these entries cannot be buffered"),
+                }
+            }
             LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
             LaneRequest::Contacts { known } => {
                 core.address_book.merge(&known);
@@ -267,7 +277,7 @@ impl RpcHandlers {
 
     /// Like [`Self::entries`], but continues in the store's state where this lane's replica ends.
     async fn held_or_applied_entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
-        match self.entries(lane, from) {
+        match self.entries(lane, from).await {
             LaneResponse::Entries(held) if held.is_empty() => {
                 let source = Source::committed(&self.core.state);
                 let downloader = self.core.downloader();
@@ -280,8 +290,10 @@ impl RpcHandlers {
         }
     }
 
-    fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
+    async fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
         const ENTRIES_MAX: usize = 500;
+
+        self.core.store_all_buffered().await;
         self.core
             .read_signed(lane, from.max(1), ENTRIES_MAX, PAGE_BYTES_MAX)
             .map_or_else(refused, LaneResponse::Entries)

@@ -37,6 +37,8 @@ pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> 
         return Ok(());
     };
 
+    core.store_buffered(lane).await?;
+
     // A cashier is waiting, so all peers are asked at once, and for one page each.
     let until = core.journal.head(lane).next_seq + 1;
     let downloader = &Downloader {

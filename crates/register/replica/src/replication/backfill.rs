@@ -252,6 +252,7 @@ impl Backfill {
         if !copy_applied_of(core, record).await? {
             return Ok(false);
         }
+        core.store_buffered(lane).await?;
 
         let from = core.journal.head(lane).next_seq;
         let (sources, until) = self.sources_after(lane, from, peers);

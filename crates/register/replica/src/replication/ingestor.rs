@@ -173,7 +173,7 @@ impl Ingestor {
         true
     }
 
-    /// Whether the entries before `end` are on as many disks as a commit would put them on.
+    /// Whether the entries before `end` are on as many lanes as a commit would put them on.
     fn is_safe_to_defer(&self, end: Seq) -> bool {
         let voters = self.core.consensus.watch_status().borrow().voters.len();
         has_majority_of_copies(&self.replicas, voters, end)

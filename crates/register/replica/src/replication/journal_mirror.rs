@@ -2,9 +2,11 @@
 //! the loss of its lane.
 //!
 //! There is one task per peer. The task asks how much of the journal the peer has and sends the rest in
-//! batches. The peer acknowledges each batch once it is durable.
+//! batches. The peer acknowledges each batch once it is durable. Edits of an open cart are the exception: the peer only
+//! [buffers](crate::services::cart_buffers) them, and gets them again with the next entry of another kind.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,7 +18,7 @@ use storage::Journal;
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::base::flush_signal::FlushSignal;
+use crate::base::flush_signal::{DEFERRED_ENTRIES_MAX, FlushSignal};
 use crate::context::Core;
 use crate::replication::fork_rescue::has_foreign_entries;
 use crate::rpc::rpc_client::RpcClient;
@@ -28,10 +30,10 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// How much of this lane's journal each peer has. The value is the first sequence number that the peer is
-/// missing.
+/// missing. Only deferred edits of an open cart may be in its memory instead of on its disk.
 pub type MirrorProgress = watch::Receiver<BTreeMap<LaneId, Seq>>;
 
-/// Whether this lane's entries before `end` are on as many disks as there are in a majority of `voters`.
+/// Whether this lane's entries before `end` are on as many lanes as there are in a majority of `voters`.
 pub fn has_majority_of_copies(progress: &MirrorProgress, voters: usize, end: Seq) -> bool {
     progress
         .borrow()
@@ -83,6 +85,12 @@ impl ReplicaWatch {
             .min(budget.max(REPLICA_DISK_TIME));
         timeout(core.clock.as_ref(), limit, held).await;
     }
+}
+
+/// Whether a peer may keep the `unstored` entries in memory. `due` is the last entry that is not deferred. The edit that
+/// follows it is stored at once, so that every lane knows that a sale is open.
+fn can_buffer(due: Seq, unstored: Range<Seq>) -> bool {
+    due + 1 < unstored.start && unstored.end - unstored.start <= DEFERRED_ENTRIES_MAX
 }
 
 /// Runs one sender task per peer.
@@ -174,15 +182,19 @@ impl JournalMirror {
             LaneResponse::Heads(heads) => heads.get(&self.lane).copied().unwrap_or_default(),
             other => return Err(format!("unexpected response: {other:?}").into()),
         };
-        let mut next = head.next_seq + u64::from(failpoints::is("replication-skips-an-entry"));
+        let mut stored = head.next_seq + u64::from(failpoints::is("replication-skips-an-entry"));
         let own = self.journal.head(self.lane);
         // A clone's branch is no replica. If it is shorter, the next batch makes the peer notice the fork.
         if head == own || !has_foreign_entries(&self.journal, self.lane, head)? {
-            self.set_progress(target.lane, next);
-        } else if next >= own.next_seq {
+            self.set_progress(target.lane, stored);
+        } else if stored >= own.next_seq {
             return Err("the peer holds another branch of this journal".into());
         }
+
+        // The peer has the entries before `stored` on its disk, and those before `next` at least in memory.
+        let mut next = stored;
         let mut commits = self.journal.subscribe();
+        let mut due = self.flush_signal.watch_due();
         loop {
             commits.mark_unchanged();
             let end = self.journal.head(self.lane).next_seq;
@@ -190,9 +202,16 @@ impl JournalMirror {
                 return Err("the peer holds more of this journal than exists here".into());
             }
             if end == next {
-                commits.changed().await?;
-                continue;
+                tokio::select! {
+                    biased;
+                    changed = commits.changed() => {
+                        changed?;
+                        continue;
+                    }
+                    _ = due.wait_for(|due| (stored..next).contains(due)) => {}
+                }
             }
+
             // A peer that lacks sealed entries normally skips to the end of the segments automatically.
             if end - next > BATCH_ENTRIES_MAX as u64
                 && self
@@ -203,18 +222,33 @@ impl JournalMirror {
                 self.clock.sleep(RETRY_DELAY).await;
             }
             self.flush_signal.wait_to_replicate(next, end).await;
+
+            // An entry is marked as due before it is written, so the mark covers everything before this end.
+            let end = self.journal.head(self.lane).next_seq;
+            let is_buffered = can_buffer(*due.borrow(), stored..end);
+            let from = if is_buffered { next } else { stored };
+            let count = BATCH_ENTRIES_MAX.min((end - from) as usize);
             let mut entries =
                 self.journal
-                    .read_cached(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())?;
+                    .read_cached(self.lane, from, count, batch.bytes_max())?;
             sign_entries(self.store, self.lane, self.key.as_ref(), &mut entries);
+
             let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
-            let held = match call(LaneRequest::Replicate { entries }).await? {
-                LaneResponse::Replicated { next } => next.get(&self.lane).copied(),
-                other => return Err(format!("unexpected response: {other:?}").into()),
+            let request = if is_buffered {
+                LaneRequest::Buffer { entries }
+            } else {
+                LaneRequest::Replicate { entries }
             };
-            match held {
-                Some(held) if held > next => next = held,
-                _ => return Err("the peer did not store the batch".into()),
+            match call(request).await? {
+                LaneResponse::Buffered { next: held } if is_buffered && held > next => next = held,
+                LaneResponse::Replicated { next: held } => match held.get(&self.lane) {
+                    Some(&held) if held > stored => {
+                        stored = held;
+                        next = held;
+                    }
+                    _ => return Err("the peer did not store the batch".into()),
+                },
+                other => return Err(format!("unexpected response: {other:?}").into()),
             }
             batch.record_success(bytes);
             self.set_progress(target.lane, next);

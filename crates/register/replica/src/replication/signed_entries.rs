@@ -50,6 +50,28 @@ impl Core {
         Ok(self.journal.store_replicas(checked.authentic).await?)
     }
 
+    /// Stores the buffered edits of a peer's open cart.
+    pub(crate) async fn store_buffered(&self, lane: LaneId) -> Result<(), LaneError> {
+        let stored = self.journal.head(lane).next_seq;
+        let entries = self.cart_buffers.entries_from(lane, stored);
+        let Some(end) = entries.last().map(|last| last.seq + 1) else {
+            return Ok(());
+        };
+
+        self.store_replicas(entries).await?;
+        self.cart_buffers.remove_before(lane, end);
+        Ok(())
+    }
+
+    /// Like [`Core::store_buffered`], for every peer. After a failure, the carts only lack their latest edits.
+    pub(crate) async fn store_all_buffered(&self) {
+        for lane in self.cart_buffers.lanes() {
+            if let Err(error) = self.store_buffered(lane).await {
+                tracing::warn!(%error, "failed to store the edits of a peer's cart");
+            }
+        }
+    }
+
     /// Returns the keys of these entries' lanes, and of any lane that may have certified one of them.
     fn keys_for(&self, entries: &[Entry]) -> Result<LaneKeys, LaneError> {
         let cached = self.lane_keys.lock().clone();
