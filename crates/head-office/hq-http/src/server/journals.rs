@@ -41,8 +41,11 @@ const UPLOADS_MAX: usize = 64;
 const OVERLOAD_PAUSE_MS: u16 = 1_250;
 /// How long overload lasts after the queue has shrunk. By then, the stores that paused have returned.
 const OVERLOAD_DURATION: Duration = Duration::from_secs(3);
-/// The delay before each step of the reports during overload.
-const OVERLOAD_REPORT_DELAY: Duration = Duration::from_millis(100);
+/// A step of the reports waits until no more than this many uploads are in progress.
+const UPLOADS_BEFORE_REPORTS_MAX: usize = UPLOADS_MAX / 2;
+/// The longest that a step waits, so that the reports advance under any load.
+const REPORT_DELAY_MAX: Duration = Duration::from_secs(1);
+const REPORT_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 static UNPACKED_BYTES: Semaphore = Semaphore::const_new(UNPACKED_BYTES_MAX);
 
@@ -63,9 +66,13 @@ impl UploadLoad {
         overloaded_at.is_some_and(|at| at.elapsed() < OVERLOAD_DURATION)
     }
 
+    /// Lets the uploads that queued up during the last step of the reports finish before the next one.
     async fn yield_to_uploads(&self) {
-        if self.is_overloaded() {
-            tokio::time::sleep(OVERLOAD_REPORT_DELAY).await;
+        let deadline = Instant::now() + REPORT_DELAY_MAX;
+        while Arc::strong_count(&self.ticket) > UPLOADS_BEFORE_REPORTS_MAX
+            && Instant::now() < deadline
+        {
+            tokio::time::sleep(REPORT_POLL_INTERVAL).await;
         }
     }
 }
