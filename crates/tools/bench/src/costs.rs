@@ -20,8 +20,6 @@ use super::store::{
 };
 
 const SALE_LINES: u32 = 11;
-/// The pause after each command, which is long enough for its entry to be replicated on its own.
-const COMMAND_PAUSE: Duration = Duration::from_millis(50);
 /// A prime that spreads consecutive scans over the whole catalog.
 const ITEM_STRIDE: usize = 7_919;
 /// A store has settled once no lane writes more than [`QUIET_BYTES`] in this time.
@@ -31,6 +29,20 @@ const QUIET_BYTES: f64 = 100_000.0;
 const DEFERRED_WRITES_TIME: Duration = Duration::from_secs(30);
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
+/// The bytes that have passed through the proxy.
+#[derive(Default)]
+struct WanBytes {
+    sent: AtomicU64,
+    received: AtomicU64,
+}
+
+impl WanBytes {
+    /// Returns the bytes that were sent to head office and received from it since the last call.
+    fn take(&self) -> [f64; 2] {
+        [&self.sent, &self.received].map(|bytes| bytes.swap(0, Ordering::Relaxed) as f64)
+    }
+}
+
 pub async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
     print_stage("a store of three lanes with a head office");
     let mut store = prepare_store(args.dir.as_deref())?;
@@ -39,7 +51,7 @@ pub async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
 
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let url = format!("http://{}", listener.local_addr()?);
-    let wan_bytes = Arc::new(AtomicU64::new(0));
+    let wan_bytes = Arc::new(WanBytes::default());
     tokio::spawn(run_proxy(listener, hq_address, wan_bytes.clone()));
 
     let code = store.enrollment_code(&["--url", &url]).await;
@@ -50,12 +62,9 @@ pub async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
     };
     let items = Vec::from_iter(sample::plain_ids(items));
     settle(&store).await?;
-    ensure!(
-        wan_bytes.load(Ordering::Relaxed) > 0,
-        "the store bypassed the proxy"
-    );
+    ensure!(wan_bytes.take() != [0.0; 2], "the store bypassed the proxy");
 
-    let mut measurements = Vec::from(measure_sales(&store, &items, args.sales, &wan_bytes).await?);
+    let mut measurements = Vec::from(measure_sales(&store, &items, args, &wan_bytes).await?);
     measurements.extend(measure_idle(&store.lanes, &wan_bytes, args.process.idle_time()).await);
     Ok(measurements)
 }
@@ -64,11 +73,11 @@ pub async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
 async fn measure_sales(
     store: &Store,
     items: &[String],
-    sales: u32,
-    wan_bytes: &AtomicU64,
-) -> Result<[Measurement; 2]> {
+    args: &BenchStoreArgs,
+    wan_bytes: &WanBytes,
+) -> Result<[Measurement; 3]> {
     print_stage("disk writes per sale");
-    wan_bytes.store(0, Ordering::Relaxed);
+    let sales = args.sales;
     let growth = watch_counters(&store.lanes, written_bytes);
 
     for (sale, lane) in (0..sales).zip(store.lanes.iter().cycle()) {
@@ -76,7 +85,7 @@ async fn measure_sales(
         let scans = lines.map(|line| scan(&items[line as usize * ITEM_STRIDE % items.len()]));
         for command in scans.chain([CASH]) {
             execute(&lane.client, command).await?;
-            sleep(COMMAND_PAUSE).await;
+            sleep(Duration::from_millis(args.pause_ms)).await;
         }
     }
 
@@ -89,29 +98,30 @@ async fn measure_sales(
 
     let written = growth(1e-3 / f64::from(sales));
     let label = format!("written per {SALE_LINES}-line sale, per lane");
-    let sent = wan_bytes.load(Ordering::Relaxed) as f64 / f64::from(sales);
+    let [sent, received] = wan_bytes.take().map(|bytes| bytes / f64::from(sales));
     Ok([
         Measurement::from_samples(label, "kB", written),
-        Measurement::single("WAN traffic per sale", "bytes", sent),
+        Measurement::single("WAN traffic per sale", "bytes", sent + received),
+        Measurement::single("sent to head office per sale", "bytes", sent),
     ])
 }
 
 async fn measure_idle(
     lanes: &[Lane],
-    wan_bytes: &AtomicU64,
+    wan_bytes: &WanBytes,
     duration: Duration,
 ) -> [Measurement; 4] {
     print_stage("idle lanes");
     let cpu_growth = watch_counters(lanes, cpu_seconds);
     let written_growth = watch_counters(lanes, written_bytes);
-    wan_bytes.store(0, Ordering::Relaxed);
+    wan_bytes.take();
     sleep(duration).await;
 
     let to_percent = 100.0 / duration.as_secs_f64();
     let to_daily_mb = 1e-6 * SECONDS_PER_DAY / duration.as_secs_f64();
     let cpu = cpu_growth(to_percent);
     let written = written_growth(to_daily_mb);
-    let wan = vec![wan_bytes.load(Ordering::Relaxed) as f64 * to_daily_mb];
+    let wan = vec![wan_bytes.take().iter().sum::<f64>() * to_daily_mb];
     let memory = lanes.iter().filter_map(resident_mb).collect();
 
     [
@@ -164,19 +174,20 @@ fn written_bytes(lane: &Lane) -> Option<f64> {
 }
 
 /// Forwards connections to `target`, and adds the payload of both directions to `bytes`.
-async fn run_proxy(listener: TcpListener, target: String, bytes: Arc<AtomicU64>) -> Result<()> {
+async fn run_proxy(listener: TcpListener, target: String, bytes: Arc<WanBytes>) -> Result<()> {
     loop {
         let (from_lane, to_lane) = listener.accept().await?.0.into_split();
         let (from_hq, to_hq) = TcpStream::connect(&target).await?.into_split();
-        tokio::spawn(forward(from_lane, to_hq, bytes.clone()));
-        tokio::spawn(forward(from_hq, to_lane, bytes.clone()));
+        tokio::spawn(forward(from_lane, to_hq, bytes.clone(), |it| &it.sent));
+        tokio::spawn(forward(from_hq, to_lane, bytes.clone(), |it| &it.received));
     }
 }
 
 async fn forward(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
-    bytes: Arc<AtomicU64>,
+    bytes: Arc<WanBytes>,
+    direction: fn(&WanBytes) -> &AtomicU64,
 ) -> Result<()> {
     let mut buffer = vec![0; 1 << 16];
     loop {
@@ -185,7 +196,7 @@ async fn forward(
             return Ok(());
         }
 
-        bytes.fetch_add(length as u64, Ordering::Relaxed);
+        direction(&bytes).fetch_add(length as u64, Ordering::Relaxed);
         to.write_all(&buffer[..length]).await?;
     }
 }

@@ -55,6 +55,10 @@ pub struct BenchStoreArgs {
     /// The number of sales over which disk writes are averaged. The default includes several write-backs of the state.
     #[arg(long, default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..))]
     pub sales: u32,
+    /// The pause after each command of those sales, in milliseconds. The default is long enough for each entry to be
+    /// replicated on its own. A person takes about 1,500.
+    #[arg(long, default_value_t = 50)]
+    pub pause_ms: u64,
     /// The number of times to kill the leader.
     #[arg(long, default_value_t = 5)]
     pub kills: u32,
