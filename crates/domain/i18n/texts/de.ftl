@@ -1002,6 +1002,7 @@ exception-finished-twice = Zwei Kassen haben denselben Verkauf abgeschlossen: al
 exception-duplicate-to-void = Kasse { $lane } storniert den zweiten zwischen zwei Kunden, außer dies wird vorher erledigt oder der Bon lässt sich nicht stornieren.
 exception-duplicate-stands = Beide zählen, weil sich eine Rückgabe oder ein Storno nicht stornieren lässt.
 exception-paid-out-again = Auch der zweite hat { $amount } ausgezahlt. Diesen Betrag vom Kunden zurückfordern.
+exception-maybe-paid-out-again = Der zweite hat ebenfalls { $amount } ausgezahlt, sofern nicht eine Kasse ihre Kartenerstattung zurückgehalten hat. Im Portal des Kartenanbieters nachsehen. Hat der Kunde beide erhalten, eine zurückfordern. Fehlt dort eine, sie nicht nachholen, sondern die Bücher korrigieren: die zurückgegebenen Artikel zum erstatteten Preis erneut verkaufen und als Zahlung am externen Kartenterminal buchen, ohne das Terminal zu benutzen.
 exception-duplicate-voided = Erledigt: mit Bon { $receipt } storniert.
 exception-credited = Auf der Gutschrift { $number } stehen { $amount }, die dem Kunden gehören. Dafür sorgen, dass er sie bekommt.
 exception-finished-and-voided = Eine Kasse hat einen Verkauf als Bon { $receipt } abgeschlossen, und eine andere, die ihn übernommen hatte, hat ihn storniert. Der Bon zählt. Ist der Kunde ohne die Ware gegangen, den Bon stornieren oder zurücknehmen, um ihm das Geld zu erstatten. Andernfalls prüfen, dass er nichts erstattet bekam.

@@ -1033,6 +1033,7 @@ exception-finished-twice = Two registers completed the same sale: as receipt { $
 exception-duplicate-to-void = Register { $lane } will void the second one between customers, unless this is resolved first or the receipt cannot be voided.
 exception-duplicate-stands = Both count, because a return or a void cannot be voided.
 exception-paid-out-again = The second one also paid out { $amount }. Ask the customer for that back.
+exception-maybe-paid-out-again = The second one also paid out { $amount }, unless a register has held its card refund back. Look in the card provider's portal. If the customer got both, ask for one back. If one is missing there, do not make it, and correct the books: sell the returned items again at the refunded price, and enter that as a standalone card payment without using the terminal.
 exception-duplicate-voided = Done: it was voided by receipt { $receipt }.
 exception-credited = Store credit { $number } has { $amount } that belongs to the customer. Make sure they get it.
 exception-finished-and-voided = One register completed a sale as receipt { $receipt }, and another one, which had taken it over, voided it. The receipt stands. If the customer left without the items, void or return the receipt to refund them. Otherwise, check that they got no refund.

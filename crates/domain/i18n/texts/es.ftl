@@ -1002,6 +1002,7 @@ exception-finished-twice = Dos cajas terminaron la misma venta: ticket { $first 
 exception-duplicate-to-void = La caja { $lane } anula el segundo entre dos clientes, salvo que esto se resuelva antes o que el ticket no se pueda anular.
 exception-duplicate-stands = Cuentan los dos, porque una devolución o una anulación no se puede anular.
 exception-paid-out-again = El segundo también pagó { $amount } al cliente. Pídale que lo devuelva.
+exception-maybe-paid-out-again = El segundo también pagó { $amount }, salvo que una caja haya retenido su reembolso a la tarjeta. Consulte el portal del proveedor de tarjetas. Si el cliente recibió ambos, pídale que devuelva uno. Si allí falta uno, no lo haga y corrija la contabilidad: vuelva a vender los artículos devueltos al precio reembolsado y regístrelo como pago con datáfono independiente, sin usar el datáfono.
 exception-duplicate-voided = Hecho: el ticket { $receipt } lo ha anulado.
 exception-credited = La nota de abono { $number } tiene { $amount } que son del cliente. Asegúrese de que la reciba.
 exception-finished-and-voided = Una caja terminó una venta con el ticket { $receipt }, y otra, que la había retomado, la anuló. El ticket cuenta. Si el cliente se fue sin la mercancía, anule o devuelva el ticket para reembolsarle. Si no, compruebe que no recibió ningún reembolso.

@@ -1002,6 +1002,7 @@ exception-finished-twice = Deux caisses ont terminé la même vente : ticket { $
 exception-duplicate-to-void = La caisse { $lane } annule le second entre deux clients, sauf si ce cas est réglé avant ou si le ticket ne peut pas être annulé.
 exception-duplicate-stands = Les deux comptent, car un retour ou une annulation ne peut pas être annulé.
 exception-paid-out-again = Le second a aussi versé { $amount }. Demandez au client de rendre cette somme.
+exception-maybe-paid-out-again = Le second a aussi versé { $amount }, sauf si une caisse a retenu son remboursement par carte. Vérifiez dans le portail du prestataire de cartes. Si le client a reçu les deux, demandez-lui d’en rendre un. S’il en manque un, ne le faites pas et corrigez la comptabilité : revendez les articles retournés au prix remboursé et saisissez un paiement sur le TPE autonome, sans utiliser le terminal.
 exception-duplicate-voided = C'est fait : le ticket { $receipt } l'a annulé.
 exception-credited = L'avoir { $number } porte { $amount } qui reviennent au client. Veillez à ce qu'il le reçoive.
 exception-finished-and-voided = Une caisse a terminé une vente avec le ticket { $receipt }, et une autre, qui l’avait reprise, l’a annulée. Le ticket compte. Si le client est parti sans la marchandise, annulez le ticket ou faites un retour pour le rembourser. Sinon, vérifiez qu’il n’a pas été remboursé.

@@ -19,7 +19,7 @@ use futures::future::BoxFuture;
 use ledger::StoreView;
 
 use model::{
-    CardRequest, CardResponse, CardState, Cart, DeclineCause, InheritedCardRequest,
+    CardOperation, CardRequest, CardResponse, CardState, Cart, DeclineCause, InheritedCardRequest,
     PendingCardRequest, Refusal,
 };
 use providers::await_optional;
@@ -264,7 +264,12 @@ impl CardTerminalActor {
 
             if let Some((number, answer)) = answered {
                 in_flight = None;
-                if std::mem::take(&mut self.was_stalled) {
+                // The lane reverses a late charge, unless it knows that another lane has taken the sale over.
+                let is_late_charge = matches!(answer, CardResponse::Approved { .. })
+                    && cards.deferred.get(&number).is_some_and(|it| {
+                        matches!(it.request.operation, CardOperation::Pay { .. })
+                    });
+                if std::mem::take(&mut self.was_stalled) || is_late_charge {
                     self.register.payments.catch_up(CATCH_UP_TIMEOUT).await;
                 }
                 self.on_response(number, answer, cards).await;

@@ -102,12 +102,13 @@ impl Rules<'_> {
                 late: true,
                 at,
             } => {
-                if self.record_reversal_response(entry.lane, request, response, *at)? {
-                    return Ok(());
+                if matches!(response, CardResponse::Approved { .. }) {
+                    self.record_reversed_charge(entry, request)?;
+                    self.record_late_approval(request)?;
                 }
 
-                if matches!(response, CardResponse::Approved { .. }) {
-                    self.record_late_approval(request)?;
+                if self.record_reversal_response(entry.lane, request, response, *at)? {
+                    return Ok(());
                 }
 
                 if !matches!(response, CardResponse::Unknown { .. }) {

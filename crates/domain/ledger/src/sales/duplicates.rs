@@ -77,6 +77,8 @@ impl Rules<'_> {
         mut inherited: Vec<Tender>,
     ) -> Result<()> {
         let store = self.view();
+        let mut tenders = first.tenders.iter().chain(&second.tenders);
+        let has_card = tenders.any(|tender| tender.card().is_some());
         let mut earlier = first.tenders.clone();
         let first = first.id.clone();
 
@@ -93,7 +95,8 @@ impl Rules<'_> {
         });
 
         // The customer must not also get credit for a charge that is being reversed.
-        let strays = store.reported_strays(second.cart)?;
+        let mut strays = store.reported_strays(second.cart)?;
+        strays.extend(store.reversed_charges(second.cart)?);
 
         let mut posted_twice = Vec::new();
         let mut is_paid_out_again = false;
@@ -119,7 +122,11 @@ impl Rules<'_> {
             } else if tender.amount().is_negative() {
                 is_paid_out_again = true;
                 let amount = -tender.amount();
-                message = message.followed_by(exception::PaidOutAgain { amount }.note());
+                message = message.followed_by(if has_card {
+                    exception::MaybePaidOutAgain { amount }.note()
+                } else {
+                    exception::PaidOutAgain { amount }.note()
+                });
             }
         }
 

@@ -137,6 +137,16 @@ impl StoreView<'_> {
         Ok(strays)
     }
 
+    /// Returns whether a charge moved with a sale in its first takeover.
+    pub(crate) fn was_charge_taken_over(
+        &self,
+        cart: CartId,
+        charge: &CardTransaction,
+    ) -> Result<bool> {
+        let first = self.handover(&cart.takeover_id(0))?;
+        Ok(first.is_some_and(|record| record.has_charge(charge)))
+    }
+
     /// Returns the number of the lane that took over a sale. `handover` is the takeover id.
     pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>> {
         Ok(self.handover(handover)?.map(|record| record.to))
@@ -619,10 +629,10 @@ impl Rules<'_> {
         if !record.awaits_card
             && let Some(mut old_tenders) = record.old_tenders.take()
         {
+            // A charge that moved with the sale still counts, even if a duplicate receipt has it too.
             old_tenders.retain(|tender| {
-                !tender
-                    .card()
-                    .is_some_and(|card| record.strays.contains(&card.approval.transaction))
+                let charge = tender.card().map(|card| &card.approval.transaction);
+                charge.is_none_or(|it| !record.strays.contains(it) || record.has_charge(it))
             });
             for charge in record.take_stray_charges(&mut old_tenders) {
                 record.strays.push(charge.card.approval.transaction.clone());
@@ -729,6 +739,7 @@ impl Rules<'_> {
                 self.report_finished_and_voided(entry, receipt.cart, &receipt.id)
             }
             Some(FinishedRecord::Voided) | None => {
+                self.report_reversed_tenders(entry, receipt)?;
                 self.put_finished_sale(receipt.cart, FinishedRecord::Receipt(receipt.id.clone()))
             }
         }

@@ -2,14 +2,22 @@
 //!
 //! Each charge raises an exception, which stays open until the lane reverses the charge
 //! ([`sale::reverse_stray_charge`]). If a manager settles the exception first, the charge is not reversed.
+//!
+//! A lane that is cut off reverses a late charge by itself. If another lane's receipt counts it, an exception says so.
 
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use model::{CardOperation, CardRequest, CardResponse, LaneId, LocalTime, StrayCharge};
+use model::{
+    CardOperation, CardRequest, CardResponse, CardTransaction, CartId, LaneId, LocalTime, Receipt,
+    StrayCharge,
+};
+use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
+use crate::sales::finished::FinishedRecord;
+use crate::state::store::encode;
 use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Table};
 
 #[derive(Serialize, Deserialize)]
@@ -29,7 +37,39 @@ fn key(lane: LaneId) -> Vec<u8> {
     [b"stray-charges/".as_slice(), &lane.0].concat()
 }
 
+fn reversed_key(cart: CartId) -> Vec<u8> {
+    [b"reversed-charges/".as_slice(), &encode(&cart)].concat()
+}
+
 impl StoreView<'_> {
+    /// Returns the charges for a sale that a lane has reversed because it did not count them.
+    pub(crate) fn reversed_charges(&self, cart: CartId) -> Result<Vec<CardTransaction>> {
+        self.row_or_default(Table::Meta, reversed_key(cart))
+    }
+
+    /// Returns how much of a charge the receipt `id` counts. Of a sealed receipt, only the takeover is known.
+    fn counted_amount(
+        &self,
+        id: &str,
+        request: &CardRequest,
+        charge: &CardTransaction,
+    ) -> Result<Option<Money>> {
+        let Some(entry) = self.receipt(id)?.and_then(|record| record.entry) else {
+            let is_counted = self.was_charge_taken_over(request.cart, charge)?;
+            return Ok(is_counted.then(|| request.operation.amount()));
+        };
+
+        let tenders = self
+            .receipt_in_entry(entry)?
+            .into_iter()
+            .flat_map(|it| it.tenders);
+        let mut counted = tenders.filter(|it| {
+            it.card()
+                .is_some_and(|card| card.approval.transaction == *charge)
+        });
+        Ok(counted.next().map(|tender| tender.amount()))
+    }
+
     fn stray_charges(&self, lane: LaneId) -> Result<Strays> {
         self.row_or_default(Table::Meta, key(lane))
     }
@@ -146,6 +186,53 @@ impl Rules<'_> {
         let mut strays = self.view().stray_charges(lane)?;
         strays.insert(number, stray);
         self.put_row(Table::Meta, key(lane), &strays)
+    }
+
+    /// Records an approved request if it has reversed a charge that its lane did not count.
+    pub fn record_reversed_charge(&mut self, entry: &Entry, request: &CardRequest) -> Result<()> {
+        let CardOperation::Reverse {
+            original,
+            tender: None,
+            source: None,
+            ..
+        } = &request.operation
+        else {
+            return Ok(());
+        };
+
+        let mut reversed = self.view().reversed_charges(request.cart)?;
+        if reversed.contains(original) {
+            return Ok(());
+        }
+        reversed.push(original.clone());
+        self.put_row(Table::Meta, reversed_key(request.cart), &reversed)?;
+
+        if let Some(FinishedRecord::Receipt(id)) = self.view().finished_sale(request.cart)?
+            && let Some(amount) = self.view().counted_amount(&id, request, original)?
+        {
+            self.report_handed_back(entry, &id, amount)?;
+        }
+        Ok(())
+    }
+
+    /// Reports the charges on a sale's valid receipt that another lane has reversed.
+    pub fn report_reversed_tenders(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+        for tender in &receipt.tenders {
+            if let Some(card) = tender.card()
+                && self
+                    .view()
+                    .reversed_charges(receipt.cart)?
+                    .contains(&card.approval.transaction)
+            {
+                self.report_handed_back(entry, &receipt.id, tender.amount())?;
+            }
+        }
+        Ok(())
+    }
+
+    fn report_handed_back(&mut self, entry: &Entry, receipt: &str, amount: Money) -> Result<()> {
+        let message = exception::HandedBack { amount, receipt }.note();
+        self.raise_conflict(ExceptionKind::PaymentsDiffer, receipt, entry.id(), message)
     }
 
     /// Records a card request if it reverses a stray charge.

@@ -1,5 +1,6 @@
 //! Tests for reconciling payments between the two lanes of a takeover.
 
+use itertools::Itertools;
 use ledger::ExceptionKind::{self, CardInDoubt, CardUnpaid, SoldOnClone};
 use ledger::{CLUSTER_VERSION, EpochCause, Fact, LaneRecord, Outcome, Proposal, Restoration};
 use model::{
@@ -183,6 +184,16 @@ impl Sale {
                     at: fixed_time(),
                 }),
             ),
+            "a reverses" => {
+                let reversal = CardOperation::Reverse {
+                    amount,
+                    original: approval(500, paid, false).transaction,
+                    tender: None,
+                    source: None,
+                };
+                let request = card_request(reversal, None);
+                (0, card_responded(&request, approved("reversal"), true))
+            }
             "b hears late of" => (1, card_responded(&request, approved(paid), true)),
             "a finishes" | "b finishes" => {
                 let lane = usize::from(action.starts_with('b'));
@@ -194,6 +205,11 @@ impl Sale {
                         ..paid_receipt(cart(0, "").id, paid)
                     }),
                 )
+            }
+            "c finishes" => {
+                let id = "3-1".into();
+                let receipt = paid_receipt(cart(0, "").id, paid);
+                (2, completed(Receipt { id, ..receipt }))
             }
             "c takes from a" => (2, takeover(0)),
             "c takes from b" => (2, takeover(1)),
@@ -790,4 +806,43 @@ fn a_payment_that_one_lane_hands_back_and_the_other_counts_is_reported_in_any_or
     let sale = Sale::from_steps("b takes:x / b finishes:z$ / a finishes:xy");
     let pending = sale.store.view().pending_duplicates(lane('a')).unwrap();
     assert_eq!(pending.into_values().next().unwrap().posted_twice, [1]);
+}
+
+/// Lane `a` defers the charge `x` while it is cut off, takes cash, and reverses `x`. Lane `b` completes the sale with `x`.
+#[test]
+fn a_reversed_charge_that_a_receipt_counts_is_reported_in_any_order() {
+    let old = ["a finishes:$", "a reverses:x"];
+    let new = ["b takes:?", "b hears of:x", "b finishes:x"];
+
+    for positions in (0..5).combinations(old.len()) {
+        let mut old = old.into_iter();
+        let mut new = new.into_iter();
+        let next = |at| {
+            if positions.contains(&at) {
+                old.next()
+            } else {
+                new.next()
+            }
+        };
+        let steps = (0..5).filter_map(next).join(" / ");
+        let sale = Sale::from_steps(&steps);
+
+        // If the receipt with the charge is the duplicate, the cash has paid for the sale.
+        let is_counted = steps.find("b finishes") < steps.find("a finishes");
+        let text = messages(&sale);
+        let reports = text.matches("handed back 5.00 that receipt 2-1").count();
+        assert_eq!(reports, usize::from(is_counted), "{steps}: {text}");
+    }
+}
+
+#[test]
+fn a_charge_that_two_takeovers_have_inherited_is_no_difference() {
+    let both = "b takes:x / c takes from a:x / b finishes:xy / c finishes:xz";
+    for steps in [
+        format!("{both} / a gives up:x"),
+        format!("a gives up:x / {both}"),
+    ] {
+        let kinds = open_kinds(&Sale::from_steps(&steps).store);
+        assert!(!kinds.contains(&ExceptionKind::PaymentsDiffer), "{steps}");
+    }
 }
