@@ -31,8 +31,38 @@ impl StoreView<'_> {
         Ok(records)
     }
 
+    /// Returns whether a request refunds an offline payment that the store never received.
+    fn refunds_declined_charge(&self, request: &CardRequest) -> Result<bool> {
+        let CardOperation::Refund {
+            source: Some(source),
+            ..
+        } = &request.operation
+        else {
+            return Ok(false);
+        };
+        Ok(self
+            .offline_card_of(source)?
+            .is_some_and(|it| it.is_declined()))
+    }
+
+    /// Returns whether someone must see to a refund or reversal that `lane` has deferred and could not make. That is up to
+    /// the lane that took the sale over, unless it has canceled the sale or came too late.
+    fn is_left_to_manager(&self, lane: LaneId, request: &CardRequest) -> Result<bool> {
+        let operation = &request.operation;
+        if !operation.pays_back()
+            || operation.is_unattended()
+            || self.refunds_declined_charge(request)?
+        {
+            return Ok(false);
+        }
+
+        let is_own_sale = self.is_paid_without(request.cart, self.number_of(lane)?)? == Some(false);
+        Ok(is_own_sale || !self.was_card_handed_over(lane, request.cart)?)
+    }
+
     /// Returns whether `lane` must still make a refund that it has deferred. It must not once a manager has settled the
     /// matter, or another lane has taken the sale over or paid it back too, because the customer may have their money already.
+    /// Nor does it refund a payment that was declined.
     pub fn is_refund_owed(&self, lane: LaneId, request: &CardRequest) -> Result<bool> {
         let raised = self.card_in_doubt(request)?;
         let is_settled = raised.iter().any(|it| it.settled.is_some());
@@ -41,7 +71,7 @@ impl StoreView<'_> {
         if let Some(source) = request.operation.source() {
             is_paid_twice |= self.has_row(Table::Meta, paid_twice_key(&*source.receipt))?;
         }
-        if is_settled || is_paid_twice {
+        if is_settled || is_paid_twice || self.refunds_declined_charge(request)? {
             return Ok(false);
         }
 
@@ -126,9 +156,8 @@ impl Rules<'_> {
                 }
 
                 let is_shared = self.view().is_card_shared(request)?;
-                let was_handed_over = self.view().was_card_handed_over(entry.lane, request.cart)?;
-                let Some(found) = resolution_note(request, response, is_shared, was_handed_over)
-                else {
+                let is_owed = self.view().is_left_to_manager(entry.lane, request)?;
+                let Some(found) = resolution_note(request, response, is_shared, is_owed) else {
                     return Ok(());
                 };
 
@@ -330,14 +359,12 @@ fn resolution_note(
     request: &CardRequest,
     response: &CardResponse,
     is_shared: bool,
-    was_handed_over: bool,
+    is_owed: bool,
 ) -> Option<Note> {
     let is_reversal = matches!(
         request.operation,
         CardOperation::Reverse { .. } | CardOperation::Reject { .. }
     );
-    let is_owed =
-        request.operation.pays_back() && !request.operation.is_unattended() && !was_handed_over;
 
     Some(match response {
         CardResponse::Unknown { .. } => return None,

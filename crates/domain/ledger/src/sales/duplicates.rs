@@ -29,6 +29,15 @@ impl StoreView<'_> {
         Ok(waiting)
     }
 
+    /// Returns whether a duplicate's first receipt still has its items and its payments. Otherwise, voiding the duplicate
+    /// would give the items away.
+    pub fn is_first_receipt_intact(&self, duplicate: &DuplicateReceipt) -> Result<bool> {
+        let record = self.receipt(&duplicate.first)?;
+        let is_undone =
+            record.is_some_and(|it| it.voided_by.is_some() || !it.returned_milli.is_empty());
+        Ok(!is_undone && !self.was_left_unpaid(&duplicate.first)?)
+    }
+
     /// Returns the pending duplicates of the lanes that have left the store.
     pub fn orphaned_duplicates(&self) -> Result<BTreeMap<u64, DuplicateReceipt>> {
         let mut orphaned = BTreeMap::new();

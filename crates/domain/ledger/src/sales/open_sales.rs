@@ -677,7 +677,9 @@ impl Rules<'_> {
 
         match self.view().finished_sale(cart)? {
             Some(FinishedRecord::Receipt(receipt)) => {
-                self.report_finished_and_voided(entry, cart, &receipt)
+                let sold = self.view().sold_receipt(&receipt, None)?;
+                let is_return = sold.is_some_and(|it| it.receipt.totals.total.is_negative());
+                self.report_finished_and_voided(entry, cart, &receipt, is_return)
             }
             _ => self.put_finished_sale(cart, FinishedRecord::Voided),
         }
@@ -688,9 +690,14 @@ impl Rules<'_> {
         entry: &Entry,
         cart: CartId,
         receipt: &str,
+        is_return: bool,
     ) -> Result<()> {
         let store = self.view();
-        let mut message = exception::FinishedAndVoided { receipt }.note();
+        let mut message = if is_return {
+            exception::ReturnedAndVoided { receipt }.note()
+        } else {
+            exception::FinishedAndVoided { receipt }.note()
+        };
 
         // A sale can be voided only once the payments that moved with it have been handed back.
         let mut minor = 0;
@@ -736,7 +743,8 @@ impl Rules<'_> {
                 }
             }
             Some(FinishedRecord::Voided) if self.view().was_taken_over(receipt.cart)? => {
-                self.report_finished_and_voided(entry, receipt.cart, &receipt.id)
+                let is_return = receipt.totals.total.is_negative();
+                self.report_finished_and_voided(entry, receipt.cart, &receipt.id, is_return)
             }
             Some(FinishedRecord::Voided) | None => {
                 self.report_reversed_tenders(entry, receipt)?;

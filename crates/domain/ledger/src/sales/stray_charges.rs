@@ -41,7 +41,16 @@ fn reversed_key(cart: CartId) -> Vec<u8> {
     [b"reversed-charges/".as_slice(), &encode(&cart)].concat()
 }
 
+fn unpaid_key(receipt: &str) -> Vec<u8> {
+    [b"left-unpaid/".as_slice(), receipt.as_bytes()].concat()
+}
+
 impl StoreView<'_> {
+    /// Returns whether another lane has reversed a charge that this receipt counts.
+    pub(crate) fn was_left_unpaid(&self, receipt: &str) -> Result<bool> {
+        self.has_row(Table::Meta, unpaid_key(receipt))
+    }
+
     /// Returns the charges for a sale that a lane has reversed because it did not count them.
     pub(crate) fn reversed_charges(&self, cart: CartId) -> Result<Vec<CardTransaction>> {
         self.row_or_default(Table::Meta, reversed_key(cart))
@@ -210,7 +219,7 @@ impl Rules<'_> {
         if let Some(FinishedRecord::Receipt(id)) = self.view().finished_sale(request.cart)?
             && let Some(amount) = self.view().counted_amount(&id, request, original)?
         {
-            self.report_handed_back(entry, &id, amount)?;
+            self.report_unpaid(entry, &id, amount)?;
         }
         Ok(())
     }
@@ -224,14 +233,16 @@ impl Rules<'_> {
                     .reversed_charges(receipt.cart)?
                     .contains(&card.approval.transaction)
             {
-                self.report_handed_back(entry, &receipt.id, tender.amount())?;
+                self.report_unpaid(entry, &receipt.id, tender.amount())?;
             }
         }
         Ok(())
     }
 
-    fn report_handed_back(&mut self, entry: &Entry, receipt: &str, amount: Money) -> Result<()> {
-        let message = exception::HandedBack { amount, receipt }.note();
+    fn report_unpaid(&mut self, entry: &Entry, receipt: &str, amount: Money) -> Result<()> {
+        self.put_row(Table::Meta, unpaid_key(receipt), &true)?;
+
+        let message = exception::CountedChargeReversed { amount, receipt }.note();
         self.raise_conflict(ExceptionKind::PaymentsDiffer, receipt, entry.id(), message)
     }
 

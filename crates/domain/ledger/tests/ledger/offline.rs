@@ -8,8 +8,8 @@ use model::{
 
 use crate::common::{open_exceptions, open_kinds, paid_with, raised_count, settings};
 use crate::fixtures::{
-    DAY, business_day, card_approval, card_payment, cart_id, completed_fact, fixed_time, receipt,
-    register_fact, two_lanes, usd,
+    DAY, business_day, card_approval, card_payment, card_refund, card_request, cart_id,
+    completed_fact, fixed_time, lane, receipt, register_fact, two_lanes, usd,
 };
 use crate::returns::sold;
 
@@ -277,4 +277,19 @@ fn a_decline_names_the_account_and_the_exchanged_gift_card_that_it_paid_for() {
             assert!(message.contains(words), "{position}: {message}");
         }
     }
+}
+
+#[test]
+fn a_deferred_refund_of_a_declined_payment_is_not_owed() {
+    let (mut store, mut a, mut b) = two_lanes();
+    let receipt = offline_receipt();
+    let payment = receipt.offline_card_payments().next().unwrap();
+    let request = card_request(8, card_refund(198, &payment.card.approval.transaction));
+
+    store.ingest_receipt(&mut a, receipt);
+    store.ingest_receipt(&mut b, refund_of(&payment, 198));
+    assert_eq!(store.view().is_refund_owed(lane('b'), &request), Ok(true));
+
+    store.ingest_event(&mut a, settled(&payment, declined()));
+    assert_eq!(store.view().is_refund_owed(lane('b'), &request), Ok(false));
 }

@@ -830,8 +830,14 @@ fn a_reversed_charge_that_a_receipt_counts_is_reported_in_any_order() {
         // If the receipt with the charge is the duplicate, the cash has paid for the sale.
         let is_counted = steps.find("b finishes") < steps.find("a finishes");
         let text = messages(&sale);
-        let reports = text.matches("handed back 5.00 that receipt 2-1").count();
+        let reports = text.matches("of 5.00 that receipt 2-1 counts").count();
         assert_eq!(reports, usize::from(is_counted), "{steps}: {text}");
+
+        // The only payment that is left must not be voided.
+        let store = sale.store.view();
+        for duplicate in store.pending_duplicates(lane('a')).unwrap().values() {
+            assert_eq!(store.is_first_receipt_intact(duplicate), Ok(false));
+        }
     }
 }
 
@@ -844,5 +850,46 @@ fn a_charge_that_two_takeovers_have_inherited_is_no_difference() {
     ] {
         let kinds = open_kinds(&Sale::from_steps(&steps).store);
         assert!(!kinds.contains(&ExceptionKind::PaymentsDiffer), "{steps}");
+    }
+}
+
+#[test]
+fn a_duplicate_is_not_voided_once_the_first_receipt_has_been_returned() {
+    let mut sale = Sale::from_steps("b takes / b finishes:x / a finishes:$");
+    let is_intact = |sale: &Sale| {
+        let store = sale.store.view();
+        let pending = store.pending_duplicates(lane('a')).unwrap();
+        store.is_first_receipt_intact(pending.values().next().unwrap())
+    };
+    assert_eq!(is_intact(&sale), Ok(true));
+
+    let mut refund = receipt(cart_id('c', 1), DAY, &[("milk", 1000, -500)]);
+    refund.id = "3-1".into();
+    refund.lines[0].detail.returned = Some(return_origin("2-1", line_total(1, usd(-500))));
+    sale.write(2, completed(refund));
+    assert_eq!(is_intact(&sale), Ok(false));
+}
+
+/// Lane `a` completes a return with a deferred refund, and lane `b` takes over a stale copy of it.
+#[test]
+fn a_deferred_refund_that_nobody_makes_is_left_to_a_manager() {
+    let original = approval(500, "x", false).transaction;
+    let request = card_request(card_refund(500, &original), None);
+    let cases = [
+        ("a finishes:x / b takes:? / b hears of none", true),
+        ("a finishes:x / b takes:? / b hears of none / b voids", true),
+        ("b takes:? / b hears of none / b voids / a finishes:x", true),
+        (
+            "b takes:? / b hears of none / b finishes:y / a finishes:x",
+            false,
+        ),
+    ];
+    for (steps, is_reported) in cases {
+        let mut sale = Sale::from_steps(steps);
+        sale.write(0, card_responded(&request, declined(), true));
+
+        let text = messages(&sale);
+        let asks = text.contains("refund it there only if it is missing");
+        assert_eq!(asks, is_reported, "{steps}: {text}");
     }
 }

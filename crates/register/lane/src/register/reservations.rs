@@ -371,10 +371,17 @@ impl ReservationClient {
                 if is_leader {
                     found.extend(store.orphaned_duplicates()?);
                 }
-                Ok(found)
+
+                let mut voidable = Vec::new();
+                for duplicate in found.into_values() {
+                    if store.is_first_receipt_intact(&duplicate)? {
+                        voidable.push(duplicate);
+                    }
+                }
+                Ok(voidable)
             });
             // If the state is unreadable, the duplicates stay pending until the next round.
-            for duplicate in found.into_iter().flat_map(BTreeMap::into_values) {
+            for duplicate in found.into_iter().flatten() {
                 if let Err(problem) = register.submit(Input::Duplicate(duplicate)).await {
                     tracing::debug!(?problem, "a duplicate receipt was not voided yet");
                 }
