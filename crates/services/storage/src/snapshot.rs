@@ -370,10 +370,19 @@ pub(crate) struct RowRange {
 }
 
 impl RowRange {
+    /// Reads from a database whose rows have all been written back.
     pub(crate) fn read(connection: &Connection, start: &RowKey) -> rusqlite::Result<RowRange> {
+        RowRange::read_with(connection, &RecentRows::empty(0), start)
+    }
+
+    pub(crate) fn read_with(
+        connection: &Connection,
+        recent: &RecentRows,
+        start: &RowKey,
+    ) -> rusqlite::Result<RowRange> {
         let mut rows = Vec::new();
         let mut end = start.clone();
-        state::for_each_row(connection, start.0, &start.1, |table, key, value| {
+        recent.for_each_row(connection, start.0, &start.1, |table, key, value| {
             write_row(&mut rows, table, key, value);
             end.0 = table;
             key.clone_into(&mut end.1);

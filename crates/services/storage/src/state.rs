@@ -500,10 +500,11 @@ impl StateReader {
         self.0.database.damage_record().first_error()
     }
 
-    /// Reads rows as they were last written back, which is enough to spare most of a snapshot's transfer.
+    /// Reads the rows with which to compare a range of a snapshot, so that only a range that differs is transferred.
     pub(crate) fn read_range(&self, start: &RowKey) -> Result<RowRange> {
         self.with_view(|view| {
-            RowRange::read(view.connection, start).map_err(|error| view.failed("read", &error))
+            RowRange::read_with(view.connection, &view.recent, start)
+                .map_err(|error| view.failed("read", &error))
         })
     }
 

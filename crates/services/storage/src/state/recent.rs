@@ -10,7 +10,7 @@
 //! - The first record is empty, and its position is the number of the generation.
 
 use std::collections::BTreeSet;
-use std::ops::Bound;
+use std::ops::{Bound, ControlFlow};
 
 use ledger::{Row, Table, TableError, Tables};
 use rpds::RedBlackTreeMapSync;
@@ -45,7 +45,7 @@ pub(crate) struct RecentRows {
 }
 
 impl RecentRows {
-    fn empty(generation: i64) -> RecentRows {
+    pub fn empty(generation: i64) -> RecentRows {
         RecentRows {
             generation,
             rows: RedBlackTreeMapSync::new_sync(),
@@ -129,6 +129,50 @@ impl RecentRows {
             .range::<Key, _>((Bound::Included(start), Bound::Unbounded))
             .map_while(|(key, value)| Some((key.strip_prefix(&[table as u8])?, value.as_deref())));
         ledger::scan_with_changes(below, &mut changed, table, from, limit)
+    }
+
+    /// Like [`super::for_each_row`], with the recent rows applied.
+    pub fn for_each_row(
+        &self,
+        connection: &Connection,
+        table: u8,
+        from: &[u8],
+        mut visit: impl FnMut(u8, &[u8], &[u8]) -> ControlFlow<()>,
+    ) -> rusqlite::Result<()> {
+        let start = key_of(table, from);
+        let mut changed = self
+            .rows
+            .range::<Key, _>((Bound::Included(start), Bound::Unbounded))
+            .map(|(key, value)| ((key[0], &key[1..]), value.as_deref()))
+            .peekable();
+
+        // Visits the changed rows up to a stored one, or all of them after the last.
+        let mut advance = |stored: Option<(u8, &[u8], &[u8])>| {
+            let end = stored.map(|(table, key, _)| (table, key));
+            while let Some((at, value)) =
+                changed.next_if(|(at, _)| end.is_none_or(|end| *at <= end))
+            {
+                if let Some(value) = value {
+                    visit(at.0, at.1, value)?;
+                }
+                if Some(at) == end {
+                    return ControlFlow::Continue(());
+                }
+            }
+            stored.map_or(ControlFlow::Continue(()), |(table, key, value)| {
+                visit(table, key, value)
+            })
+        };
+
+        let mut flow = ControlFlow::Continue(());
+        super::for_each_row(connection, table, from, |table, key, value| {
+            flow = advance(Some((table, key, value)));
+            flow
+        })?;
+        if flow.is_continue() {
+            _ = advance(None);
+        }
+        Ok(())
     }
 
     /// Changes a row in memory only. [`RecentRows::append`] or [`RecentRows::write_back`] must follow.
