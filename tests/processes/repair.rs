@@ -180,13 +180,17 @@ async fn a_lane_on_its_own_rebuilds_every_database() {
 #[ignore = "slow; run with --include-ignored"]
 async fn flipped_bits_change_no_number_and_no_total() {
     let mut lane = Patient::start(3, false).await;
-    let id = lane.sell().await;
+    lane.sell().await;
     lane.stop();
     lane.damage_after("lane.toml", "number = ", BIT);
     lane.xor("lane.key", 9, BIT);
     lane.damage_after("register.checkpoint", "receipts", &[2]);
     lane.damage_after("journal.db", "total", BIT);
-    lane.damage_after("store.db", &id[..5], BIT);
+    // The receipt may be in a compressed record, so damage every page.
+    let state = fs::metadata(lane.dir.join("store.db")).expect("the file exists");
+    for at in (2000..state.len() as usize).step_by(4096) {
+        lane.xor("store.db", at, BIT);
+    }
     assert_eq!(lane.export().as_ref(), Some(&lane.exported));
     let id = lane
         .check_recovers(&[
