@@ -117,9 +117,9 @@ async fn a_card_payment_on_two_receipts_counts_once() {
     new_lane.run_commands("take over 1").await;
     new_lane.wait_for_sale_to_end().await;
     store.lan.heal();
-    let exceptions = wait_for_exception(new_lane, "it was voided by receipt").await;
-    assert_contains!(exceptions, "19.20 is on both");
+    let exceptions = wait_for_exception(new_lane, "was voided by receipt").await;
     assert_lacks!(exceptions, "Store credit");
+    assert_lacks!(exceptions, "owes");
     store.assert_consistent().await;
     let totals = new_lane.get_json("/v1/totals").await;
     let rows = totals.as_array().expect("a list");
@@ -146,13 +146,13 @@ async fn the_leader_voids_the_duplicate_of_a_retired_lane() {
     // A lane voids nothing while it has a sale open.
     offline.run_commands("scan kettle").await;
     store.lan.heal();
-    wait_for_exception(old, "Register 2 will void the second one").await;
+    wait_for_exception(old, "Register 2 will void one of them").await;
 
     store.lanes[1].kill();
     let member = &store.lanes[0];
     let arguments = with_manager_auth(&["retire", path_str(&member.dir), "2"]);
     member.run_cli("retire", &arguments[2..]);
-    wait_for_exception(member, "it was voided by receipt").await;
+    wait_for_exception(member, "was voided by receipt").await;
 }
 
 #[tokio::test]
@@ -220,11 +220,10 @@ async fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns()
     offline.complete_sale("risk take over 1 / cash").await;
     old.complete_sale("cash").await;
     store.lan.heal();
-    let exceptions = wait_for_exception(old, "it was voided by receipt").await;
+    let exceptions = wait_for_exception(old, "was voided by receipt").await;
     assert_contains!(
         exceptions,
         "Two registers completed the same sale",
-        "9.60 is on both",
         "has 9.60 that belongs to the customer"
     );
 
@@ -235,6 +234,6 @@ async fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns()
     old.run_commands("take over 2 / take back / void sale")
         .await;
     store.lan.heal();
-    wait_for_exception(old, "which had taken it over, voided it").await;
+    wait_for_exception(old, "The customer owes the store 9.60").await;
     store.assert_consistent().await;
 }

@@ -9,9 +9,13 @@ use crate::{OverrideReason, PresentedCoupon, Receipt, ReceiptId};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DuplicateReceipt {
     pub receipt: ReceiptId,
+    /// The receipt that remains.
     pub first: ReceiptId,
-    /// The 1-based positions of the tenders that also appear on the first receipt.
-    pub posted_twice: Vec<u32>,
+    /// The 1-based positions of the tenders other than cash that brought no money of their own, because the other receipt
+    /// has them too, or they were handed back.
+    pub unpaid: Vec<u32>,
+    /// The part of the cash for which the same is true, in minor units.
+    pub missing_cash_minor: i64,
 }
 
 impl Receipt {

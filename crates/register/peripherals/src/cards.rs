@@ -19,8 +19,8 @@ use futures::future::BoxFuture;
 use ledger::StoreView;
 
 use model::{
-    CardOperation, CardRequest, CardResponse, CardState, Cart, DeclineCause, InheritedCardRequest,
-    PendingCardRequest, Refusal,
+    CardOperation, CardRequest, CardResponse, CardState, CartId, DeclineCause,
+    InheritedCardRequest, PendingCardRequest, Refusal,
 };
 use providers::await_optional;
 
@@ -310,7 +310,7 @@ impl CardTerminalActor {
         let services = self.services.clone();
         let number = request.number;
         let style = self.preferences();
-        let taken_over_by = self.wait_until_sendable(now.seq, cart.map(Cart::takeover_id));
+        let taken_over_by = self.wait_until_sendable(now.seq, cart.map(|it| (it.id, it.takeovers)));
         Some(Box::pin(async move {
             let answer = match taken_over_by.await {
                 Some(lane) => {
@@ -337,12 +337,12 @@ impl CardTerminalActor {
 
     /// Waits until the request at `seq` may be sent to the terminal.
     ///
-    /// For a new request from the open sale, `takeover_id` is the id that the next takeover of the sale would
-    /// use. If another lane has taken over the sale in the meantime, the future returns that lane's number.
+    /// For a new request from the open sale, `sale` has its id and the number of its takeovers. If another lane has taken
+    /// over the sale in the meantime, the future returns that lane's number.
     fn wait_until_sendable(
         &self,
         seq: ledger::Seq,
-        takeover_id: Option<String>,
+        sale: Option<(CartId, u32)>,
     ) -> BoxFuture<'static, Option<u32>> {
         let Services {
             mut replicas,
@@ -357,7 +357,7 @@ impl CardTerminalActor {
             // Replicate the request first, because a lane that takes over the sale must know that the card
             // may have been charged.
             replicas.wait_for_replica(seq).await;
-            let takeover_id = takeover_id?;
+            let (cart, takeovers) = sale?;
 
             if clock.monotonic_time() - began > STALL_THRESHOLD {
                 payments.catch_up(CATCH_UP_TIMEOUT).await;
@@ -366,7 +366,7 @@ impl CardTerminalActor {
             // If this read misses a takeover, the card is charged for a sale that this lane no longer owns.
             // That charge is reversed later.
             tentative
-                .read(|tables| StoreView::new(tables.committed()).takeover_lane(&takeover_id))
+                .read(|tables| StoreView::new(tables.committed()).takeover_lane(cart, takeovers))
                 .ok()?
                 .ok()?
         })

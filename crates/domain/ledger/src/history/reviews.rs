@@ -6,7 +6,7 @@
 //! [`crate::Proposal::Review`]. The result is the same as if the receipt had never been sealed.
 
 use i18n::{Note, exception};
-use model::{LaneId, Portion, Receipt, ReceiptId, Tender};
+use model::{LaneId, Portion, Receipt, ReceiptId};
 use money::Money;
 use serde::{Deserialize, Serialize};
 
@@ -39,12 +39,8 @@ pub(crate) enum Review {
         before: ReceiptRecord,
         after: ReceiptRecord,
     },
-    /// The same sale got a second receipt.
-    Duplicate {
-        by: Culprit,
-        second: Box<Receipt>,
-        inherited: Vec<Tender>,
-    },
+    /// Another lane took over a stale copy of the receipt's sale from `lane`.
+    TakenOver { by: Culprit, lane: LaneId },
 }
 
 impl StoreView<'_> {
@@ -146,16 +142,12 @@ impl Rules<'_> {
                         amount,
                     }
                     .note();
-                    self.mark_paid_back_twice(&*receipt.id)?;
+                    self.mark_paid_back_twice(&receipt.id)?;
                     self.raise_for_store(ExceptionKind::ReturnedTwice, message)?;
                 }
                 Ok(())
             }
-            Review::Duplicate {
-                by,
-                second,
-                inherited,
-            } => self.report_duplicate(by, receipt, &second, inherited),
+            Review::TakenOver { by, lane } => self.record_completion(by, lane, 0, receipt),
         }
     }
 }

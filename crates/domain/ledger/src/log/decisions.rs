@@ -11,6 +11,7 @@ use model::{BusinessDay, LaneId, Share};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::{Rules, refused};
+use crate::sales::takeovers::Cause;
 use crate::{
     Departure, DepartureReason, Epoch, ExceptionKey, LaneRecord, Outcome, Result, Seq, Settlement,
     StoreEnrollment, StoreView, Table, Transfer,
@@ -185,7 +186,15 @@ impl Rules<'_> {
             Decision::Settled {
                 exception,
                 settlement,
-            } => self.settle(exception, settlement),
+            } => {
+                self.settle(exception, settlement)?;
+
+                let at = settlement.at;
+                match self.current_entry()? {
+                    Some(by) => self.reassess_contests(Cause { by, at }),
+                    None => Ok(()),
+                }
+            }
             Decision::Unreachable {
                 lane,
                 next_seq,

@@ -175,9 +175,9 @@ impl StoreView<'_> {
                 takeover_id,
                 steps,
             } => {
-                let open = self
-                    .open_sale_record(*lane)?
-                    .filter(|open| !open.is_taken_over && open.handover == *takeover_id);
+                let open = self.open_sale_record(*lane)?.filter(|open| {
+                    !open.is_taken_over && open.cart.takeover_id(open.takeovers) == *takeover_id
+                });
                 Ok(open
                     .is_some_and(|open| open.entries().len() as u64 == *steps)
                     .into())

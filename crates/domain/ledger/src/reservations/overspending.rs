@@ -177,7 +177,9 @@ impl Rules<'_> {
                 return Ok(());
             }
 
-            seen = store.open_sale_record(entry.lane)?.unwrap_or_default().seen;
+            if let Some(open) = store.open_sale_record(entry.lane)? {
+                seen = open.seen;
+            }
             if seen.is_empty() && store.escrow(&resource)?.has_shrunk {
                 return Ok(());
             }
@@ -352,10 +354,9 @@ impl Rules<'_> {
 
     /// Reports any offer limits that a receipt exceeded.
     pub fn check_offers(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
-        let open = self
-            .view()
-            .open_sale_record(entry.lane)?
-            .unwrap_or_default();
+        let Some(open) = self.view().open_sale_record(entry.lane)? else {
+            return Ok(());
+        };
         for reservation in open.reservations {
             self.check_offer(entry, receipt, reservation, !open.seen.is_empty())?;
         }

@@ -7,7 +7,6 @@ use i18n::{Note, exception};
 use model::{
     CardEvent, CardOperation, CardRequest, CardResponse, Event, LaneId, LocalTime, Receipt,
 };
-use serde::Serialize;
 
 use crate::log::apply::Rules;
 use crate::state::store::encode;
@@ -18,9 +17,9 @@ fn late_approval_key(subject: Subject) -> Vec<u8> {
     [b"late-approval/".as_slice(), &encode(&subject)].concat()
 }
 
-/// Returns the key of the marker for a receipt, or a return's cart, that has been paid back more than once.
-fn paid_twice_key(subject: impl Serialize) -> Vec<u8> {
-    [b"paid-back-twice/".as_slice(), &encode(&subject)].concat()
+/// Returns the key of the marker for a receipt that has been paid back more than once.
+fn paid_twice_key(receipt: &str) -> Vec<u8> {
+    [b"paid-back-twice/".as_slice(), receipt.as_bytes()].concat()
 }
 
 impl StoreView<'_> {
@@ -32,7 +31,7 @@ impl StoreView<'_> {
     }
 
     /// Returns whether a request refunds an offline payment that the store never received.
-    fn refunds_declined_charge(&self, request: &CardRequest) -> Result<bool> {
+    pub(crate) fn refunds_declined_charge(&self, request: &CardRequest) -> Result<bool> {
         let CardOperation::Refund {
             source: Some(source),
             ..
@@ -45,19 +44,21 @@ impl StoreView<'_> {
             .is_some_and(|it| it.is_declined()))
     }
 
-    /// Returns whether someone must see to a refund or reversal that `lane` has deferred and could not make. That is up to
-    /// the lane that took the sale over, unless it has canceled the sale or came too late.
-    fn is_left_to_manager(&self, lane: LaneId, request: &CardRequest) -> Result<bool> {
+    /// Returns whether someone must see to a refund or reversal that was deferred and could not be made.
+    fn is_left_to_manager(&self, request: &CardRequest) -> Result<bool> {
         let operation = &request.operation;
-        if !operation.pays_back()
-            || operation.is_unattended()
-            || self.refunds_declined_charge(request)?
-        {
-            return Ok(false);
-        }
+        Ok(operation.pays_back()
+            && !operation.is_unattended()
+            && !self.refunds_declined_charge(request)?)
+    }
 
-        let is_own_sale = self.is_paid_without(request.cart, self.number_of(lane)?)? == Some(false);
-        Ok(is_own_sale || !self.was_card_handed_over(lane, request.cart)?)
+    /// Returns whether a late response matters only as a part of its sale's [`super::contest::Contest`].
+    fn is_left_to_contest(&self, request: &CardRequest) -> Result<bool> {
+        match request.operation {
+            CardOperation::Pay { .. } => self.is_card_shared(request),
+            _ if request.operation.is_unattended() => Ok(false),
+            _ => self.was_taken_over(request.cart),
+        }
     }
 
     /// Returns whether `lane` must still make a refund that it has deferred. It must not once a manager has settled the
@@ -67,10 +68,13 @@ impl StoreView<'_> {
         let raised = self.card_in_doubt(request)?;
         let is_settled = raised.iter().any(|it| it.settled.is_some());
 
-        let mut is_paid_twice = self.has_row(Table::Meta, paid_twice_key(request.cart))?;
-        if let Some(source) = request.operation.source() {
-            is_paid_twice |= self.has_row(Table::Meta, paid_twice_key(&*source.receipt))?;
-        }
+        let is_paid_twice = match request.operation.source() {
+            Some(source) => {
+                self.has_row(Table::Meta, paid_twice_key(&source.receipt))?
+                    || !self.contest(request.cart)?.allows_deferred_refunds()
+            }
+            None => false,
+        };
         if is_settled || is_paid_twice || self.refunds_declined_charge(request)? {
             return Ok(false);
         }
@@ -86,14 +90,20 @@ impl Rules<'_> {
         let Event::Card(event) = event else {
             return Ok(());
         };
-        self.check_refunded_card(entry, event)?;
 
+        self.check_refunded_card(entry, event)?;
+        self.apply_card_outcome(entry, event)?;
+        self.record_contested_card(entry, event)
+    }
+
+    fn apply_card_outcome(&mut self, entry: &Entry, event: &CardEvent) -> Result<()> {
         match event {
             CardEvent::CardDeferred {
                 request,
                 unknown_reason,
                 reason,
                 by,
+                at,
                 ..
             } => {
                 let left = exception::CardLeft {
@@ -123,8 +133,12 @@ impl Rules<'_> {
                     Some(lane),
                     Some(seq),
                     message,
-                )
-                .map(drop)
+                )?;
+
+                if self.view().was_taken_over(request.cart)? {
+                    self.defer_to_contest(request, *at)?;
+                }
+                Ok(())
             }
             CardEvent::CardResponded {
                 request,
@@ -133,12 +147,11 @@ impl Rules<'_> {
                 at,
             } => {
                 if matches!(response, CardResponse::Approved { .. }) {
-                    self.record_reversed_charge(entry, request)?;
                     self.record_late_approval(request)?;
-                }
 
-                if self.record_reversal_response(entry.lane, request, response, *at)? {
-                    return Ok(());
+                    if let Some(charge) = request.operation.reversed() {
+                        self.settle_card_exception(ExceptionKind::CardResolved, &charge.id, *at)?;
+                    }
                 }
 
                 if !matches!(response, CardResponse::Unknown { .. }) {
@@ -149,15 +162,14 @@ impl Rules<'_> {
                     )?;
                 }
 
-                if let CardResponse::Approved { approval } = response
-                    && self.record_late_inherited_charge(entry, request, approval)?
+                if self.report_stray_reversal(request, response)?
+                    || self.view().is_left_to_contest(request)?
                 {
                     return Ok(());
                 }
 
-                let is_shared = self.view().is_card_shared(request)?;
-                let is_owed = self.view().is_left_to_manager(entry.lane, request)?;
-                let Some(found) = resolution_note(request, response, is_shared, is_owed) else {
+                let is_owed = self.view().is_left_to_manager(request)?;
+                let Some(found) = resolution_note(request, response, is_owed) else {
                     return Ok(());
                 };
 
@@ -170,9 +182,6 @@ impl Rules<'_> {
                     .followed_by(answered.note())
                     .followed_by(found);
                 self.report_late_outcome(entry, (request, response), message, *at)
-            }
-            CardEvent::CardRequested { request } => {
-                self.record_reversal_request(entry.lane, request)
             }
             CardEvent::CardSettled {
                 payment,
@@ -187,9 +196,22 @@ impl Rules<'_> {
         }
     }
 
-    /// Records that a receipt, or the return in a cart, has been paid back more than once. That stops its deferred refunds.
-    pub fn mark_paid_back_twice(&mut self, subject: impl Serialize) -> Result<()> {
-        self.put_row(Table::Meta, paid_twice_key(subject), &true)
+    /// Records that a receipt has been paid back more than once. That stops its deferred refunds.
+    pub fn mark_paid_back_twice(&mut self, receipt: &str) -> Result<()> {
+        self.put_row(Table::Meta, paid_twice_key(receipt), &true)
+    }
+
+    /// Withdraws the advice on a deferred refund or reversal of a sale that was taken over, because the other lane may have
+    /// paid the customer in another way.
+    pub fn defer_to_contest(&mut self, request: &CardRequest, at: LocalTime) -> Result<()> {
+        if !request.operation.pays_back() || request.operation.is_unattended() {
+            return Ok(());
+        }
+
+        for raised in self.view().card_in_doubt(request)? {
+            self.add_to_exception(raised.number, exception::SEE_TAKEOVER.note())?;
+        }
+        self.settle_card_exception(ExceptionKind::CardResolved, &request.reference, at)
     }
 
     /// Records that a deferred request has gone through. A manager may have corrected it by hand as well.
@@ -251,14 +273,10 @@ impl Rules<'_> {
         let (lane, seq) = entry.id();
         self.raise_about(kind, Subject::of(subject), Some(lane), Some(seq), message)?;
 
-        match (request.operation.reversed(), response) {
-            (Some(charge), CardResponse::Approved { .. }) => {
-                self.settle_card_exception(kind, &charge.id, at)?;
-                self.settle_card_exception(kind, subject, at)
-            }
-            _ if is_as_counted(request, response) => self.settle_card_exception(kind, subject, at),
-            _ => Ok(()),
+        if is_as_counted(request, response) {
+            self.settle_card_exception(kind, subject, at)?;
         }
+        Ok(())
     }
 
     fn settle_card_exception(
@@ -343,24 +361,20 @@ pub(crate) fn in_doubt_note(request: &CardRequest) -> Note {
     }
 }
 
-/// Whether a deferred request has ended as its sale assumed: a payment without a charge, and a refund in full.
+/// Whether a deferred request has ended as its sale assumed: a payment without a charge, and a refund or reversal in full.
 fn is_as_counted(request: &CardRequest, response: &CardResponse) -> bool {
     match (&request.operation, response) {
         (CardOperation::Pay { .. }, CardResponse::Declined { .. }) => true,
         (refund @ CardOperation::Refund { .. }, CardResponse::Approved { approval }) => {
             approval.amount >= refund.total()
         }
+        (operation, CardResponse::Approved { .. }) => operation.reversed().is_some(),
         _ => false,
     }
 }
 
 /// Describes the late outcome of a card request and any action that is still needed.
-fn resolution_note(
-    request: &CardRequest,
-    response: &CardResponse,
-    is_shared: bool,
-    is_owed: bool,
-) -> Option<Note> {
+fn resolution_note(request: &CardRequest, response: &CardResponse, is_owed: bool) -> Option<Note> {
     let is_reversal = matches!(
         request.operation,
         CardOperation::Reverse { .. } | CardOperation::Reject { .. }
@@ -376,7 +390,6 @@ fn resolution_note(
         }
         CardResponse::Approved { .. } => {
             let action = match request.operation {
-                _ if is_shared => exception::CARD_SHARED,
                 CardOperation::Pay { .. } => exception::CHARGE_NOT_COUNTED,
                 CardOperation::Refund { .. }
                 | CardOperation::Reverse { .. }

@@ -1,41 +1,40 @@
-//! Handles duplicate receipts, which occur when two lanes complete the same sale after a takeover. The lane
-//! that issued the duplicate voids it ([`sale::void_duplicate`]), unless a manager settles the exception
-//! first. If that lane has left the store, the leader voids it.
+//! Handles duplicate receipts, which occur when two lanes complete the same sale after a takeover.
+//!
+//! The lane that issued the second receipt voids one of the two ([`sale::void_duplicate`]), unless a manager settles the
+//! exception first. If that lane has left the store, the leader does. [`Contest::kept_receipt`] decides which one remains.
 
 use std::collections::BTreeMap;
 
+use catalog::Reference;
 use i18n::exception;
-use model::{CardPayment, DuplicateReceipt, LaneId, Receipt, StrayCharge, Tender, TenderLocation};
+use model::{CartId, DuplicateReceipt, LaneId, Receipt, ReceiptId, Tender};
 use money::Money;
 
-use crate::history::reviews::Culprit;
 use crate::log::apply::Rules;
+use crate::sales::contest::{Contest, net_tenders};
+use crate::sales::finished::FinishedRecord;
+use crate::sales::takeovers::Cause;
 use crate::{Entry, ExceptionKind, Result, StoreView, Subject, Table};
 
-fn key(lane: LaneId) -> Vec<u8> {
-    [b"duplicates/".as_slice(), &lane.0].concat()
+/// A duplicate that `lane` has to void.
+pub(crate) struct DueVoid {
+    lane: LaneId,
+    exception: u64,
+    duplicate: DuplicateReceipt,
 }
 
 impl StoreView<'_> {
     /// Returns the duplicates that a lane still has to void, keyed by exception number.
     pub fn pending_duplicates(&self, lane: LaneId) -> Result<BTreeMap<u64, DuplicateReceipt>> {
-        let all: BTreeMap<u64, DuplicateReceipt> = self.row_or_default(Table::Meta, key(lane))?;
         let mut waiting = BTreeMap::new();
-        for (number, duplicate) in all {
-            if self.is_exception_open(number)? {
-                waiting.insert(number, duplicate);
-            }
+        for cart in self.unsettled_contests()? {
+            let due = self.due_voids(&self.contest(cart)?)?.into_iter();
+
+            // Each void changes what the next one has to undo, so they are made in turn.
+            let next = due.take(1).filter(|it| it.lane == lane);
+            waiting.extend(next.map(|it| (it.exception, it.duplicate)));
         }
         Ok(waiting)
-    }
-
-    /// Returns whether a duplicate's first receipt still has its items and its payments. Otherwise, voiding the duplicate
-    /// would give the items away.
-    pub fn is_first_receipt_intact(&self, duplicate: &DuplicateReceipt) -> Result<bool> {
-        let record = self.receipt(&duplicate.first)?;
-        let is_undone =
-            record.is_some_and(|it| it.voided_by.is_some() || !it.returned_milli.is_empty());
-        Ok(!is_undone && !self.was_left_unpaid(&duplicate.first)?)
     }
 
     /// Returns the pending duplicates of the lanes that have left the store.
@@ -48,190 +47,164 @@ impl StoreView<'_> {
         }
         Ok(orphaned)
     }
-}
 
-fn is_same_tender(one: &Tender, other: &Tender) -> bool {
-    match (one.card(), other.card()) {
-        (Some(one), Some(other)) => one.approval.transaction == other.approval.transaction,
-        _ => one == other,
-    }
-}
-
-/// Returns how much of `tenders` has left the customer's hands, in minor units. A balance is spent only by a receipt.
-pub(crate) fn handed_over_minor(tenders: &[Tender]) -> i64 {
-    let moved = tenders
-        .iter()
-        .filter(|it| it.kind().properties().location != TenderLocation::Ledger);
-    moved
-        .map(|it| it.amount().minor())
-        .fold(0, i64::saturating_add)
-}
-
-/// Removes a tender from a list and returns whether it was present.
-fn remove_tender(tenders: &mut Vec<Tender>, tender: &Tender) -> bool {
-    let place = tenders
-        .iter()
-        .position(|other| is_same_tender(other, tender));
-    place.map(|place| tenders.remove(place)).is_some()
-}
-
-impl Rules<'_> {
-    /// Raises an exception for a duplicate receipt. `inherited` lists the tenders that moved between the two
-    /// lanes in the takeover.
-    pub fn report_duplicate(
-        &mut self,
-        (lane, seq): Culprit,
-        first: &Receipt,
-        second: &Receipt,
-        mut inherited: Vec<Tender>,
-    ) -> Result<()> {
-        let store = self.view();
-        let mut tenders = first.tenders.iter().chain(&second.tenders);
-        let has_card = tenders.any(|tender| tender.card().is_some());
-        let mut earlier = first.tenders.clone();
-        let first = first.id.clone();
-
-        let twice = exception::FinishedTwice {
-            first: &first,
-            second: &second.id,
-            total: second.totals.total,
-        };
-        let mut message = twice.note().followed_by(if second.is_void_or_return() {
-            exception::DUPLICATE_STANDS.note()
-        } else {
-            let lane = self.lane_number(lane)?;
-            exception::DuplicateToVoid { lane }.note()
-        });
-
-        // The customer must not also get credit for a charge that is being reversed.
-        let mut strays = store.reported_strays(second.cart)?;
-        strays.extend(store.reversed_charges(second.cart)?);
-
-        let mut posted_twice = Vec::new();
-        let mut is_paid_out_again = false;
-        for (number, tender) in (1..).zip(&second.tenders) {
-            // Card tenders need not be in `inherited`, because the terminal may have responded after the
-            // takeover.
-            let is_inherited = remove_tender(&mut inherited, tender);
-            if (tender.card().is_some() || is_inherited) && remove_tender(&mut earlier, tender) {
-                posted_twice.push(number);
-                let amount = tender.amount();
-                message = message.followed_by(if tender.card().is_some() && amount.is_negative() {
-                    exception::RefundPostedTwice { amount: -amount }.note()
-                } else {
-                    exception::PostedTwice { amount }.note()
-                });
-            } else if is_inherited
-                || tender
-                    .card()
-                    .is_some_and(|card| strays.contains(&card.approval.transaction))
+    pub(crate) fn due_voids(&self, contest: &Contest) -> Result<Vec<DueVoid>> {
+        let mut due = Vec::new();
+        for second in &contest.completions {
+            // A return or a void of either receipt may be someone's own correction, and a second one would give the items away.
+            if let Some(exception) = second.exception
+                && self.is_exception_open(exception)?
+                && let Some(duplicate) = contest.duplicate(second)
+                && self.is_untouched(&duplicate.receipt)?
+                && self.is_untouched(&duplicate.first)?
             {
-                // The other lane has handed it back, or it is being reversed.
-                posted_twice.push(number);
-            } else if tender.amount().is_negative() {
-                is_paid_out_again = true;
-                let amount = -tender.amount();
-                message = message.followed_by(if has_card {
-                    exception::MaybePaidOutAgain { amount }.note()
-                } else {
-                    exception::PaidOutAgain { amount }.note()
+                due.push(DueVoid {
+                    lane: second.lane,
+                    exception,
+                    duplicate,
                 });
             }
         }
-
-        // The second lane has handed back the payments that moved with the sale and are only on the first receipt.
-        inherited.retain(|tender| remove_tender(&mut earlier, tender));
-        let amount = Money::from_minor(handed_over_minor(&inherited), second.change.currency());
-        if amount.minor() > 0 {
-            let receipt = &first;
-            message = message.followed_by(exception::HandedBack { amount, receipt }.note());
-        }
-
-        let mut waiting = store.pending_duplicates(lane)?;
-        self.claim_duplicate_charges(second)?;
-        if is_paid_out_again {
-            self.mark_paid_back_twice(second.cart)?;
-        }
-
-        let number = self.raise_about(
-            ExceptionKind::FinishedTwice,
-            Subject::of(second.cart),
-            Some(lane),
-            Some(seq),
-            message,
-        )?;
-        let duplicate = DuplicateReceipt {
-            receipt: second.id.clone(),
-            first,
-            posted_twice,
-        };
-        waiting.insert(number, duplicate);
-        self.put_row(Table::Meta, key(lane), &waiting)
+        Ok(due)
     }
 
-    /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store
-    /// credit issued by the void.
-    pub fn record_duplicate_void(&mut self, entry: &Entry, void: &Receipt) -> Result<()> {
-        for record in self.view().lanes()? {
-            self.record_duplicate_void_of(entry, record.lane, void)?;
+    fn is_untouched(&self, receipt: &str) -> Result<bool> {
+        let record = self.receipt(receipt)?;
+        Ok(record.is_none_or(|it| {
+            let is_returned = !it.returned_milli.is_empty() || !it.taken.is_empty();
+            it.voided_by.is_none() && it.corrections.is_empty() && !is_returned
+        }))
+    }
+
+    /// Returns the receipt that has voided `receipt` as a duplicate, and its lane.
+    fn duplicate_void(&self, receipt: &str) -> Result<Option<(LaneId, Box<Receipt>)>> {
+        let Some(void) = self.receipt(receipt)?.and_then(|it| it.voided_by) else {
+            return Ok(None);
+        };
+        let Some(global) = self.receipt(&void)?.and_then(|it| it.entry) else {
+            return Ok(None);
+        };
+
+        let entry: Option<Entry> = self.row(Table::Entry, global.to_be_bytes())?;
+        let void = entry.and_then(|entry| Some((entry.lane, entry.receipt()?)));
+        Ok(void.filter(|(_, void)| void.voids_duplicate()))
+    }
+
+    /// Checks whether `receipt` is a second receipt for a sale that was taken over. If so, returns the id of
+    /// the first receipt and the tenders that moved with the sale.
+    pub(crate) fn original_of_duplicate(
+        &self,
+        receipt: &Receipt,
+    ) -> Result<Option<(ReceiptId, Vec<Tender>)>> {
+        let Some(FinishedRecord::Receipt(first)) = self.finished_sale(receipt.cart)? else {
+            return Ok(None);
+        };
+
+        // Without a takeover, it comes from a suspended sale that was resumed twice. A separate exception reports that.
+        let takeovers = self.contest(receipt.cart)?.takeovers;
+        if takeovers.is_empty() {
+            return Ok(None);
+        }
+
+        let moved = takeovers.into_iter().flat_map(|it| it.tenders);
+        Ok(Some((first, moved.collect())))
+    }
+}
+
+impl Rules<'_> {
+    /// Reports each new duplicate, and each new void of one.
+    pub(crate) fn track_duplicates(
+        &mut self,
+        cart: CartId,
+        contest: &mut Contest,
+        cause: Cause,
+    ) -> Result<()> {
+        for position in 1..contest.completions.len() {
+            if contest.completions[position].exception.is_none() {
+                let number = self.report_duplicate(cart, contest, position, cause)?;
+                contest.completions[position].exception = Some(number);
+            }
+        }
+
+        for position in 0..contest.completions.len() {
+            let voided = &contest.completions[position];
+            if voided.void.is_none()
+                && let Some((lane, void)) = self.view().duplicate_void(&voided.id)?
+            {
+                self.record_duplicate_void(contest, position, lane, &void)?;
+            }
         }
         Ok(())
     }
 
-    fn record_duplicate_void_of(
+    fn report_duplicate(
         &mut self,
-        entry: &Entry,
+        cart: CartId,
+        contest: &Contest,
+        position: usize,
+        cause: Cause,
+    ) -> Result<u64> {
+        let second = &contest.completions[position];
+        let twice = exception::FinishedTwice {
+            first: &contest.completions[0].id,
+            second: &second.id,
+            total: Money::from_minor(second.total_minor, self.view().settings().currency),
+        };
+
+        let next = if second.is_voidable {
+            let lane = self.lane_number(second.lane)?;
+            exception::DuplicateToVoid { lane }.note()
+        } else {
+            exception::DUPLICATE_STANDS.note()
+        };
+
+        let (lane, seq) = cause.by;
+        self.raise_about(
+            ExceptionKind::FinishedTwice,
+            Subject::of(cart),
+            Some(lane),
+            Some(seq),
+            twice.note().followed_by(next),
+        )
+    }
+
+    /// Records that `lane` has voided the receipt at `position`, and tells the manager of any store credit that it issued.
+    fn record_duplicate_void(
+        &mut self,
+        contest: &mut Contest,
+        position: usize,
         lane: LaneId,
         void: &Receipt,
     ) -> Result<()> {
-        let mut waiting = self.view().pending_duplicates(lane)?;
-        let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
-        let found = waiting.iter().find(|(_, one)| Some(&one.receipt) == voided);
-        let Some((&number, duplicate)) = found else {
-            return Ok(());
-        };
-
-        let is_extra = |card: &&CardPayment| {
-            card.refund_of
-                .as_ref()
-                .is_some_and(|of| !duplicate.posted_twice.contains(&of.tender))
-        };
-        for card in void
-            .tenders
-            .iter()
-            .filter_map(Tender::card)
-            .filter(is_extra)
-        {
-            let card = CardPayment {
-                refund_of: None,
-                ..card.clone()
-            };
-            self.report_duplicate_charge(
-                entry,
-                &duplicate.receipt,
-                StrayCharge {
-                    cart: void.cart,
-                    card,
-                },
-            )?;
+        // That lane has a terminal, or its void would not list the cards.
+        for card in void.tenders.iter().filter_map(Tender::card) {
+            if let Some(charge) = contest.charge_mut(&card.approval.transaction) {
+                charge.lane = lane;
+            }
         }
 
-        waiting.remove(&number);
-        self.put_row(Table::Meta, key(lane), &waiting)?;
+        let voided = &mut contest.completions[position];
+        voided.void = Some(net_tenders(void));
 
-        self.add_to_exception(
-            number,
-            exception::DuplicateVoided { receipt: &void.id }.note(),
-        )?;
+        let done = exception::DuplicateVoided {
+            duplicate: &voided.id,
+            receipt: &void.id,
+        };
+        let mut message = done.note();
         for tender in &void.tenders {
             if let Some(note) = tender.issued_credit() {
                 let credited = exception::Credited {
                     number: note.store_credit_label(),
                     amount: -tender.amount(),
                 };
-                self.add_to_exception(number, credited.note())?;
+                message = message.followed_by(credited.note());
             }
         }
-        Ok(())
+
+        let mut later = contest.completions[position..].iter();
+        match later.find_map(|it| it.exception) {
+            Some(number) => self.add_to_exception(number, message),
+            None => Ok(()),
+        }
     }
 }

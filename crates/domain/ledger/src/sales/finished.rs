@@ -12,7 +12,7 @@ use crate::{Result, StoreView, Table};
 #[derive(PartialEq, Serialize, Deserialize)]
 pub(crate) enum FinishedRecord {
     Receipt(ReceiptId),
-    /// The sale was voided. This is recorded only for a sale that was taken over, or that had a payment.
+    /// The sale was voided. This is recorded only for a sale that had a payment, in case its takeover is applied later.
     Voided,
 }
 
@@ -23,22 +23,13 @@ enum FinishedRow {
     Run(u64, u32, u64),
 }
 
-fn key(cart: CartId) -> Vec<u8> {
+pub(crate) fn cart_key(cart: CartId) -> Vec<u8> {
     [&cart.lane.0[..], &cart.number.to_be_bytes()].concat()
 }
 
 impl StoreView<'_> {
-    /// Returns whether a sale's valid receipt is from another lane than the one with this number, or `None` if the sale is
-    /// not finished. A void does not count, because that lane's receipt would still stand.
-    pub(crate) fn is_paid_without(&self, cart: CartId, lane: u32) -> Result<Option<bool>> {
-        Ok(self.finished_sale(cart)?.map(|finished| match finished {
-            FinishedRecord::Receipt(id) => !id.starts_with(&format!("{lane}-")),
-            FinishedRecord::Voided => false,
-        }))
-    }
-
     pub(crate) fn finished_sale(&self, cart: CartId) -> Result<Option<FinishedRecord>> {
-        let next = self.tables.scan(Table::Finished, &key(cart), 1)?.pop();
+        let next = self.tables.scan(Table::Finished, &cart_key(cart), 1)?.pop();
         let next = next.and_then(|(key, value)| {
             let number = u64::from_be_bytes(key.strip_prefix(&cart.lane.0)?.try_into().ok()?);
             Some((number - cart.number, value))
@@ -57,23 +48,18 @@ impl StoreView<'_> {
 
 impl Rules<'_> {
     pub fn put_finished_sale(&mut self, cart: CartId, record: FinishedRecord) -> Result<()> {
-        self.put_row(Table::Finished, key(cart), &FinishedRow::One(record))
-    }
-
-    /// Removes a record that has not been packed.
-    pub fn forget_finished_sale(&mut self, cart: CartId) -> Result<()> {
-        self.remove_row(Table::Finished, key(cart))
+        self.put_row(Table::Finished, cart_key(cart), &FinishedRow::One(record))
     }
 
     /// Joins a sealed sale to the run before it, or starts a new run.
     pub fn pack_finished_sale(&mut self, receipt: &Receipt, lane: u32, number: u64) -> Result<()> {
         let cart = receipt.cart;
         let own = FinishedRecord::Receipt(receipt.id.clone());
-        if self.row(Table::Finished, key(cart))? != Some(FinishedRow::One(own)) {
+        if self.row(Table::Finished, cart_key(cart))? != Some(FinishedRow::One(own)) {
             return Ok(());
         }
 
-        let previous = key(CartId {
+        let previous = cart_key(CartId {
             number: cart.number.saturating_sub(1),
             ..cart
         });
@@ -87,7 +73,7 @@ impl Rules<'_> {
 
         self.put_row(
             Table::Finished,
-            key(cart),
+            cart_key(cart),
             &FinishedRow::Run(count, lane, number),
         )
     }

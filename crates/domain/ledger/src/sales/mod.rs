@@ -3,6 +3,7 @@
 pub(crate) mod abandoned_cards;
 pub(crate) mod card_results;
 pub(crate) mod cards;
+pub(crate) mod contest;
 pub(crate) mod duplicates;
 pub(crate) mod finished;
 pub(crate) mod gift_card_claims;
@@ -12,3 +13,4 @@ pub(crate) mod returns;
 pub(crate) mod salvaged;
 pub(crate) mod stranded;
 pub(crate) mod stray_charges;
+pub(crate) mod takeovers;

@@ -370,7 +370,7 @@ impl Rules<'_> {
             return Ok(());
         }
 
-        self.mark_paid_back_twice(&*receipt.id)?;
+        self.mark_paid_back_twice(&receipt.id)?;
         let twice = exception::RefundedTwice {
             amount: Money::from_minor(minor, receipt.change.currency()),
             receipt: &receipt.id,

@@ -259,11 +259,11 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn taken_over_by(&self, cart: &Cart) -> Option<u32> {
-        self.defer_error(self.takeover_lane(&cart.takeover_id()))?
+        self.defer_error(self.takeover_lane(cart.id, cart.takeovers))?
     }
 
     fn lines_taken_over(&self, cart: &Cart) -> Option<usize> {
-        self.defer_error(self.handover_lines(&cart.takeover_id()))?
+        self.defer_error(self.takeover_lines(cart))?
     }
 
     fn is_card_shared(&self, request: &CardRequest) -> bool {

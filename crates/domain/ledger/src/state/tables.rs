@@ -98,8 +98,8 @@ pub enum Table {
     Escrow = 33,
     /// The open sale of each lane.
     OpenSale = 34,
-    /// Takeovers by takeover id.
-    Handover = 35,
+    /// The account of each sale that was taken over, or that has paid a card back.
+    Contest = 35,
     /// The receipt of each sale. Consecutive sealed sales share a row.
     Finished = 36,
     /// Serial-numbered units.
@@ -230,7 +230,7 @@ impl Table {
                 | Table::Invitation
                 | Table::ChangeLog
                 | Table::Escrow
-                | Table::Handover
+                | Table::Contest
                 | Table::Transfer
                 | Table::TransferDay
                 | Table::Segment

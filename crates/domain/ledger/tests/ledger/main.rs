@@ -8,6 +8,7 @@ mod change_log;
 mod change_sets;
 mod cluster_version;
 mod common;
+mod contests;
 mod customers;
 mod day;
 mod directory;

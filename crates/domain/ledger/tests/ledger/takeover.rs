@@ -22,14 +22,14 @@ use crate::offline::approval;
 use crate::samples::{completed, full_cart};
 
 /// A sale that starts on lane `a`.
-struct Sale {
-    store: TestStore,
+pub struct Sale {
+    pub store: TestStore,
     journals: [Journal; 3],
 }
 
 /// Returns one tender of 5.00 per character. `$` is cash, `r` is an offline card payment, and any other
 /// letter is a card charge with that id.
-fn tenders(letters: &str) -> Vec<Tender> {
+pub fn tenders(letters: &str) -> Vec<Tender> {
     let tender = |letter: char| match letter {
         '$' => Tender::Cash { amount: usd(500) },
         _ => Tender::Card {
@@ -43,7 +43,7 @@ fn tenders(letters: &str) -> Vec<Tender> {
     letters.chars().map(tender).collect()
 }
 
-fn paid_receipt(cart: CartId, paid: &str) -> Receipt {
+pub fn paid_receipt(cart: CartId, paid: &str) -> Receipt {
     Receipt {
         tenders: tenders(paid),
         change: usd(0),
@@ -51,7 +51,7 @@ fn paid_receipt(cart: CartId, paid: &str) -> Receipt {
     }
 }
 
-fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
+pub fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
     Box::new(Cart {
         takeovers,
         refused_scans: Vec::new(),
@@ -63,7 +63,7 @@ fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
     })
 }
 
-fn resumed(ticket: String, open: Box<Cart>, from: Option<TakeoverSource>) -> Event {
+pub fn resumed(ticket: String, open: Box<Cart>, from: Option<TakeoverSource>) -> Event {
     Event::Sale(SaleEvent::Resumed {
         ticket,
         open,
@@ -74,7 +74,7 @@ fn resumed(ticket: String, open: Box<Cart>, from: Option<TakeoverSource>) -> Eve
 }
 
 /// Returns the takeover of `open` from lane `a` if it is the sale's first, and otherwise from lane `b`.
-fn taken_over(open: Box<Cart>, has_card: bool) -> Event {
+pub fn taken_over(open: Box<Cart>, has_card: bool) -> Event {
     let earlier = open.takeovers - 1;
     let from = TakeoverSource {
         lane: lane(['a', 'b'][earlier as usize]),
@@ -85,7 +85,7 @@ fn taken_over(open: Box<Cart>, has_card: bool) -> Event {
     resumed(cart(earlier, "").takeover_id(), open, Some(from))
 }
 
-fn card_request(
+pub fn card_request(
     operation: CardOperation,
     inherited: Option<InheritedCardRequest>,
 ) -> Box<CardRequest> {
@@ -96,7 +96,7 @@ fn card_request(
     })
 }
 
-fn deferred(request: Box<CardRequest>) -> Event {
+pub fn deferred(request: Box<CardRequest>) -> Event {
     Event::Card(CardEvent::CardDeferred {
         request,
         unknown_reason: "no answer".to_owned(),
@@ -107,7 +107,7 @@ fn deferred(request: Box<CardRequest>) -> Event {
     })
 }
 
-fn approved(charge: &str) -> CardResponse {
+pub fn approved(charge: &str) -> CardResponse {
     CardResponse::Approved {
         approval: Box::new(approval(500, charge, false)),
     }
@@ -121,7 +121,7 @@ fn declined() -> CardResponse {
 }
 
 impl Sale {
-    fn new() -> Sale {
+    pub fn new() -> Sale {
         Sale {
             store: TestStore::with_lanes("abc"),
             journals: ['a', 'b', 'c'].map(Journal::for_lane),
@@ -134,7 +134,7 @@ impl Sale {
         sale
     }
 
-    fn write(&mut self, lane: usize, event: Event) {
+    pub fn write(&mut self, lane: usize, event: Event) {
         self.store.ingest_event(&mut self.journals[lane], event);
     }
 
@@ -184,15 +184,16 @@ impl Sale {
                     at: fixed_time(),
                 }),
             ),
-            "a reverses" => {
+            "a reverses" | "b reverses" => {
                 let reversal = CardOperation::Reverse {
                     amount,
                     original: approval(500, paid, false).transaction,
-                    tender: None,
+                    tender: Some(1),
                     source: None,
                 };
                 let request = card_request(reversal, None);
-                (0, card_responded(&request, approved("reversal"), true))
+                let lane = usize::from(action.starts_with('b'));
+                (lane, card_responded(&request, approved("reversal"), false))
             }
             "b hears late of" => (1, card_responded(&request, approved(paid), true)),
             "a finishes" | "b finishes" => {
@@ -230,7 +231,7 @@ impl Sale {
             .approval
             .transaction;
         let charge = original.id.clone();
-        let request = card_request(
+        let mut request = card_request(
             CardOperation::Reverse {
                 amount: usd(500),
                 original,
@@ -239,6 +240,7 @@ impl Sale {
             },
             None,
         );
+        request.number = 100 + self.journals[0].entries.len() as u64;
         self.write(0, card_requested(&request));
         self.write(0, card_responded(&request, response, true));
         Some(charge)
@@ -263,8 +265,8 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
         ("b takes / a gives up:$x", "x", true),
         ("b takes / a gives up:r", "r", false),
         // The old lane replaced one card payment with another, so the customer has paid only once.
-        ("b takes:x / a gives up:y", "", false),
-        ("b takes:x / a gives up", "", true),
+        ("b takes:x / a reverses:x / a gives up:y", "", false),
+        ("b takes:x / a reverses:x / a gives up", "", true),
         ("b takes:? / a gives up:x", "", false),
         ("b takes:? / a gives up:x / b hears of:x", "", false),
         ("b takes:? / b hears of:x / a gives up:xy", "y", false),
@@ -285,12 +287,22 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
         ("b takes:? / b leaves it / a gives up:x", "x", false),
         ("b takes:? / a gives up:x / b leaves it", "x", false),
         ("b takes:? / b leaves it / a gives up", "", false),
-        // Another lane may have accounted for the charge.
-        ("b takes / c takes from a:x / a gives up:x", "", true),
+        // A third lane may account for the charge, so the store waits for it.
+        ("b takes / c takes from a:x / a gives up:x", "", false),
+        (
+            "b takes / c takes from a:x / a gives up:x / b voids / c finishes:x",
+            "",
+            true,
+        ),
         (
             "b takes:? / c takes from b:? / b hears of none / a gives up:x",
             "",
-            true,
+            false,
+        ),
+        (
+            "b takes:? / c takes from b:? / b hears of none / a gives up:x / c finishes:$",
+            "x",
+            false,
         ),
     ];
     for (steps, reversed, differs) in cases {
@@ -327,7 +339,7 @@ fn exactly_one_lane_reverses_a_payment_that_a_takeover_left_behind() {
         ("b hears late of:x / a finishes:x", ""),
         ("a finishes:x / b hears late of:x", ""),
         ("b voids / b hears late of:x / a finishes:x", ""),
-        ("b voids / b hears late of:x / a gives up:x", "a"),
+        ("b voids / b hears late of:x / a gives up:x", "b"),
         // The void of the duplicate receipt pays it back.
         ("b finishes:$ / a finishes:x / b hears late of:x", ""),
     ];
@@ -341,7 +353,8 @@ fn exactly_one_lane_reverses_a_payment_that_a_takeover_left_behind() {
             expected,
             "{steps}"
         );
-        let is_in_dispute = steps.starts_with("b voids") && steps.contains("a finishes");
+        let is_in_dispute = steps == "b hears late of:x"
+            || (steps.starts_with("b voids") && steps.contains("a finishes"));
         assert_eq!(
             open_kinds(&sale.store).contains(&ExceptionKind::PaymentsDiffer),
             is_in_dispute,
@@ -359,7 +372,7 @@ fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
     let mut sale = Sale::from_steps("b takes / a gives up:x");
     told(
         &sale,
-        "Register 1 charged a card 5.00 for a sale that register 2 had taken over",
+        "A card was charged 5.00 for a sale that was taken over",
     );
     sale.reverse_next_charge(declined());
     told(&sale, "The terminal could not reverse the charge (unknown)");
@@ -640,7 +653,7 @@ fn a_second_receipt_is_reported_even_if_the_first_is_sealed() {
     );
     let duplicate = &sale.store.view().pending_duplicates(lane('b')).unwrap()[&1];
     assert_eq!(
-        (duplicate.first.as_str(), &duplicate.posted_twice[..]),
+        (duplicate.first.as_str(), &duplicate.unpaid[..]),
         ("1-000007", &[1][..])
     );
 }
@@ -742,102 +755,119 @@ fn messages(sale: &Sale) -> String {
     Vec::from_iter(open.map(|it| it.message.to_string())).join("\n")
 }
 
+/// A return of 5.00 that two lanes complete. `$` is cash, and a letter is the card refund with that merchant reference.
+struct Return(Sale);
+
+impl Return {
+    fn refund(name: char) -> Box<CardRequest> {
+        let original = approval(500, "sale", false).transaction;
+        let mut request = card_request(card_refund(500, &original), None);
+        request.reference = name.to_string();
+        request
+    }
+
+    /// Completes the return at `lane`. A capital letter is a refund that the lane defers.
+    fn complete(&mut self, lane: usize, paid: char) {
+        let request = Return::refund(paid.to_ascii_lowercase());
+        let transaction = if paid.is_uppercase() {
+            self.0.write(lane, deferred(request.clone()));
+            "sale"
+        } else {
+            "refund"
+        };
+
+        let amount = usd(-500);
+        let card = Box::new(request.to_payment(approval(500, transaction, false)));
+        let mut refund = Receipt {
+            id: format!("{}-1", lane + 1).as_str().into(),
+            tenders: vec![match paid {
+                '$' => Tender::Cash { amount },
+                _ => Tender::Card { amount, card },
+            }],
+            change: usd(0),
+            ..receipt(cart(0, "").id, DAY, &[("milk", 1000, -500)])
+        };
+        refund.lines[0].detail.returned = Some(return_origin("3-1", line_total(1, amount)));
+        self.0.write(lane, completed(refund));
+    }
+}
+
 #[test]
-fn a_return_that_two_lanes_completed_says_whether_it_was_paid_twice() {
+fn a_return_that_two_lanes_completed_says_what_is_owed() {
+    let right = "nothing is owed";
+    let twice = "The customer owes the store 5.00";
+    let never = "The store owes the customer 5.00";
+
+    // (the refund at each lane, whether the deferred ones have gone through, the exception)
     let cases = [
-        ("x", "was made only once", "paid out"),
-        ("y", "also paid out 5.00", "only once"),
-        ("$", "also paid out 5.00", "only once"),
+        ("xx", false, right),
+        ("xy", false, twice),
+        ("x$", false, twice),
+        ("X$", false, right),
+        ("X$", true, twice),
+        ("Xx", true, right),
+        ("Xy", false, right),
+        ("XX", true, right),
+        ("XX", false, never),
+        ("XY", false, never),
     ];
-    for (second, said, unsaid) in cases {
-        let mut sale = Sale::from_steps("b takes");
-        for (lane, paid) in ["x", second].into_iter().enumerate() {
-            let mut refund = Receipt {
-                tenders: vec![tenders(paid).remove(0).negated()],
-                change: usd(0),
-                ..receipt(cart(0, "").id, DAY, &[("milk", 1000, -500)])
-            };
-            refund.id = format!("{}-1", lane + 1).as_str().into();
-            refund.lines[0].detail.returned = Some(return_origin("3-1", line_total(1, usd(-500))));
-            sale.write(lane, completed(refund));
+    for ((paid, is_made, said), takeover_at) in itertools::iproduct!(cases, 0..3) {
+        let mut sale = Return(Sale::new());
+        let paid = Vec::from_iter(paid.chars().enumerate());
+
+        // Lane `a` completes the return before the takeover is applied, after that, or after lane `b` has.
+        let mut steps = vec![None, Some(paid[1])];
+        steps.insert(takeover_at, Some(paid[0]));
+        for step in steps {
+            match step {
+                Some((lane, paid)) => sale.complete(lane, paid),
+                None => sale.0.step("b takes"),
+            }
         }
 
-        let text = messages(&sale);
-        assert!(text.contains("Both count") && text.contains(said), "{text}");
-        assert!(
-            !text.contains("will void") && !text.contains(unsaid),
-            "{text}"
-        );
+        for (at, name) in paid.iter().filter(|(_, it)| it.is_uppercase()) {
+            let request = Return::refund(name.to_ascii_lowercase());
+            let store = sale.0.store.view();
+            assert_eq!(
+                store.is_refund_owed(lane(['a', 'b'][*at]), &request),
+                Ok(false)
+            );
 
-        // The lane that took the sale over makes its refund only if that is the only one.
-        let original = approval(500, "z", false).transaction;
-        let request = card_request(card_refund(500, &original), None);
-        let is_owed = sale.store.view().is_refund_owed(lane('b'), &request);
-        assert_eq!(is_owed, Ok(second == "x"), "{second}");
+            let response = if is_made {
+                approved("refund")
+            } else {
+                declined()
+            };
+            sale.0.write(*at, card_responded(&request, response, true));
+        }
+
+        let kinds = [ExceptionKind::FinishedTwice, ExceptionKind::PaymentsDiffer];
+        let text = messages(&sale.0);
+        assert_eq!(open_kinds(&sale.0.store), kinds, "{paid:?}: {text}");
+        assert!(
+            text.contains("Both count") && text.contains(said),
+            "{paid:?}: {text}"
+        );
     }
 }
 
 /// Lane `b` takes over a stale copy of a sale with a payment of 5.00, and one of the lanes hands that back.
 #[test]
 fn a_payment_that_one_lane_hands_back_and_the_other_counts_is_reported_in_any_order() {
-    let handed_back = |receipt| format!("handed back 5.00 that receipt {receipt} counts");
-    let kept_nothing = "counted 5.00 as paid, but register 1 kept 0.00".to_owned();
     let cases = [
-        ("a finishes:xy / b takes:x / b voids", handed_back("1-1")),
-        ("b takes:x / b voids / a finishes:xy", handed_back("1-1")),
-        ("a finishes:$y / b takes:$ / b voids", handed_back("1-1")),
-        (
-            "a finishes:xy / b takes:x / b finishes:z$",
-            handed_back("1-1"),
-        ),
-        (
-            "b takes:x / b finishes:xy / a finishes:z$",
-            handed_back("2-1"),
-        ),
-        ("b takes:x / a voids / b finishes:xy", kept_nothing.clone()),
-        ("a voids / b takes:x / b finishes:xy", kept_nothing),
+        "a finishes:xy / b takes:x / b reverses:x / b voids",
+        "b takes:x / b reverses:x / b voids / a finishes:xy",
+        "a finishes:$y / b takes:$ / b voids",
+        "b takes:x / a reverses:x / a voids / b finishes:xy",
+        "a reverses:x / a voids / b takes:x / b finishes:xy",
     ];
-    for (steps, said) in cases {
-        let text = messages(&Sale::from_steps(&format!("a resumes:x / {steps}")));
-        assert!(text.contains(&said), "{steps}: {text}");
-    }
-
-    // The void of a duplicate must not pay it back once more.
-    let sale = Sale::from_steps("b takes:x / b finishes:z$ / a finishes:xy");
-    let pending = sale.store.view().pending_duplicates(lane('a')).unwrap();
-    assert_eq!(pending.into_values().next().unwrap().posted_twice, [1]);
-}
-
-/// Lane `a` defers the charge `x` while it is cut off, takes cash, and reverses `x`. Lane `b` completes the sale with `x`.
-#[test]
-fn a_reversed_charge_that_a_receipt_counts_is_reported_in_any_order() {
-    let old = ["a finishes:$", "a reverses:x"];
-    let new = ["b takes:?", "b hears of:x", "b finishes:x"];
-
-    for positions in (0..5).combinations(old.len()) {
-        let mut old = old.into_iter();
-        let mut new = new.into_iter();
-        let next = |at| {
-            if positions.contains(&at) {
-                old.next()
-            } else {
-                new.next()
-            }
-        };
-        let steps = (0..5).filter_map(next).join(" / ");
-        let sale = Sale::from_steps(&steps);
-
-        // If the receipt with the charge is the duplicate, the cash has paid for the sale.
-        let is_counted = steps.find("b finishes") < steps.find("a finishes");
-        let text = messages(&sale);
-        let reports = text.matches("of 5.00 that receipt 2-1 counts").count();
-        assert_eq!(reports, usize::from(is_counted), "{steps}: {text}");
-
-        // The only payment that is left must not be voided.
-        let store = sale.store.view();
-        for duplicate in store.pending_duplicates(lane('a')).unwrap().values() {
-            assert_eq!(store.is_first_receipt_intact(duplicate), Ok(false));
-        }
+    for steps in cases {
+        let sale = Sale::from_steps(&format!("a resumes:x / {steps}"));
+        assert_eq!(open_kinds(&sale.store), [ExceptionKind::PaymentsDiffer]);
+        assert_contains(
+            &open_exceptions(&sale.store)[0].message,
+            "owes the store 5.00",
+        );
     }
 }
 
@@ -854,42 +884,51 @@ fn a_charge_that_two_takeovers_have_inherited_is_no_difference() {
 }
 
 #[test]
-fn a_duplicate_is_not_voided_once_the_first_receipt_has_been_returned() {
-    let mut sale = Sale::from_steps("b takes / b finishes:x / a finishes:$");
-    let is_intact = |sale: &Sale| {
-        let store = sale.store.view();
-        let pending = store.pending_duplicates(lane('a')).unwrap();
-        store.is_first_receipt_intact(pending.values().next().unwrap())
-    };
-    assert_eq!(is_intact(&sale), Ok(true));
+fn a_duplicate_that_is_not_voided_is_reported_as_an_overpayment() {
+    for undone in ["1-1", "2-1", "the exception"] {
+        let mut sale = Sale::from_steps("b takes / b finishes:x / a finishes:$");
+        let pending = |sale: &Sale| sale.store.view().pending_duplicates(lane('a')).unwrap();
+        assert_eq!(pending(&sale).len(), 1);
 
-    let mut refund = receipt(cart_id('c', 1), DAY, &[("milk", 1000, -500)]);
-    refund.id = "3-1".into();
-    refund.lines[0].detail.returned = Some(return_origin("2-1", line_total(1, usd(-500))));
-    sale.write(2, completed(refund));
-    assert_eq!(is_intact(&sale), Ok(false));
+        if undone == "the exception" {
+            sale.store.settle('c', 1);
+        } else {
+            let mut refund = receipt(cart_id('c', 1), DAY, &[("milk", 1000, -500)]);
+            refund.id = "3-1".into();
+            refund.lines[0].detail.returned = Some(return_origin(undone, line_total(1, usd(-500))));
+            sale.write(2, completed(refund));
+        }
+
+        assert_eq!(pending(&sale).len(), 0, "{undone}");
+        assert!(
+            messages(&sale).contains("The store owes the customer 5.00"),
+            "{undone}"
+        );
+    }
 }
 
-/// Lane `a` completes a return with a deferred refund, and lane `b` takes over a stale copy of it.
+/// Lane `a` completes a return with a deferred refund, and lane `b` takes over a stale copy of it and voids that.
 #[test]
 fn a_deferred_refund_that_nobody_makes_is_left_to_a_manager() {
-    let original = approval(500, "x", false).transaction;
-    let request = card_request(card_refund(500, &original), None);
-    let cases = [
-        ("a finishes:x / b takes:? / b hears of none", true),
-        ("a finishes:x / b takes:? / b hears of none / b voids", true),
-        ("b takes:? / b hears of none / b voids / a finishes:x", true),
-        (
-            "b takes:? / b hears of none / b finishes:y / a finishes:x",
-            false,
-        ),
-    ];
-    for (steps, is_reported) in cases {
-        let mut sale = Sale::from_steps(steps);
-        sale.write(0, card_responded(&request, declined(), true));
+    let steps = ["b takes:?", "b hears of none", "b voids"];
 
-        let text = messages(&sale);
-        let asks = text.contains("refund it there only if it is missing");
-        assert_eq!(asks, is_reported, "{steps}: {text}");
+    for (completed_at, declined_at) in (0..=steps.len())
+        .combinations_with_replacement(2)
+        .map(|it| (it[0], it[1]))
+    {
+        let mut sale = Return(Sale::new());
+        for at in 0..=steps.len() {
+            if at == completed_at {
+                sale.complete(0, 'X');
+            }
+            if at == declined_at {
+                sale.0
+                    .write(0, card_responded(&Return::refund('x'), declined(), true));
+            }
+            steps.get(at).into_iter().for_each(|step| sale.0.step(step));
+        }
+
+        assert_eq!(open_kinds(&sale.0.store), [ExceptionKind::PaymentsDiffer]);
+        assert!(messages(&sale.0).contains("The store owes the customer 5.00"));
     }
 }

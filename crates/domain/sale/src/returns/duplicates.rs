@@ -1,7 +1,7 @@
-//! Corrects a sale that two lanes both completed, by voiding the second receipt.
+//! Corrects a sale that two lanes both completed, by voiding one of the receipts.
 //!
 //! The customer has left, so no money changes hands. A payment that appears on both receipts was made only
-//! once, so it is just removed from the ledger. Balances debited by the second receipt are restored. Anything
+//! once, so it is just removed from the ledger. Balances debited by the duplicate are restored. Anything
 //! else that the customer paid twice becomes store credit.
 
 use model::{
@@ -58,7 +58,7 @@ pub fn void_duplicate(
 
     let (mut events, after) = voids::open_void(register, receipt, voids, ctx)?;
     let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?;
-    let mut tenders = ledger_only_reversals(receipt, &duplicate.posted_twice, cart, ctx)?;
+    let mut tenders = ledger_only_reversals(receipt, duplicate, cart, ctx)?;
     let amount = tenders
         .iter()
         .fold(-receipt.totals.total, |left, tender| left - tender.amount());
@@ -89,7 +89,7 @@ pub fn void_duplicate(
 /// Finds the tenders that can be reversed without handing anything to the customer, and returns them negated.
 fn ledger_only_reversals(
     receipt: &Receipt,
-    posted_twice: &[u32],
+    duplicate: &DuplicateReceipt,
     cart: &Cart,
     ctx: &Context<'_>,
 ) -> Result<Vec<Tender>> {
@@ -105,7 +105,7 @@ fn ledger_only_reversals(
         // Once the void is applied, the store has this lane's terminal reverse a charge that only the duplicate has.
         let is_reversible =
             tender.card().is_some() && ctx.terminal.is_some() && !tender.amount().is_negative();
-        if !is_balance && !is_reversible && !posted_twice.contains(&number) {
+        if !is_balance && !is_reversible && !duplicate.unpaid.contains(&number) {
             continue;
         }
 
@@ -120,6 +120,9 @@ fn ledger_only_reversals(
             others.tenders.push(tender.clone());
         }
     }
+
+    let amount = Money::from_minor(duplicate.missing_cash_minor, receipt.change.currency());
+    others.tenders.push(Tender::Cash { amount });
 
     cards.extend(voids::reversed_tenders(&others, cart, ctx)?);
     Ok(cards)

@@ -8,11 +8,15 @@ use testkit::assert_refused;
 
 use crate::fixture::Lane;
 
-fn void_second(lane: &Lane, posted_twice: &[u32]) -> Result<Vec<Event>, Refusal> {
+fn void_second(
+    lane: &Lane,
+    (unpaid, missing_cash_minor): (&[u32], i64),
+) -> Result<Vec<Event>, Refusal> {
     let second = DuplicateReceipt {
         receipt: "3-000001".into(),
         first: "1-000007".into(),
-        posted_twice: posted_twice.to_vec(),
+        unpaid: unpaid.to_vec(),
+        missing_cash_minor,
     };
     void_duplicate(&lane.register, &second, &lane.context())
 }
@@ -20,22 +24,23 @@ fn void_second(lane: &Lane, posted_twice: &[u32]) -> Result<Vec<Event>, Refusal>
 #[test]
 fn reverses_shared_tenders_and_credits_the_rest() {
     // The book costs 10.70.
-    let cases: [(&str, &[u32], i64); 6] = [
-        ("with card / terminal approves", &[1], 0),
-        ("with card / terminal approves", &[], 0),
-        ("with card 4 / terminal approves / cash", &[], 670),
-        ("cash 4 / cash 20", &[1], 670),
-        ("with card 4 / terminal approves / cash", &[1], 670),
+    let cases: [(&str, (&[u32], i64), i64); 7] = [
+        ("with card / terminal approves", (&[1], 0), 0),
+        ("with card / terminal approves", (&[], 0), 0),
+        ("with card 4 / terminal approves / cash", (&[], 0), 670),
+        ("cash 4 / cash 20", (&[], 400), 670),
+        ("cash 20", (&[], 400), 670),
+        ("with card 4 / terminal approves / cash", (&[1], 0), 670),
         (
             "cash 1 / with check 77 4 / with card / terminal approves",
-            &[1, 2, 3],
+            (&[2, 3], 100),
             0,
         ),
     ];
-    for (paid, posted_twice, credited) in cases {
+    for (paid, unpaid, credited) in cases {
         let mut lane = Lane::after(&format!("in 103 7391 / drawer 100 / scan book / {paid}"));
         let drawer = lane.register.contents.cash_minor;
-        let events = void_second(&lane, posted_twice).unwrap();
+        let events = void_second(&lane, unpaid).unwrap();
         let moves_money = |event: &Event| {
             matches!(
                 event,
@@ -60,7 +65,7 @@ fn reverses_shared_tenders_and_credits_the_rest() {
             credited,
             "{paid}"
         );
-        let again = void_second(&lane, posted_twice);
+        let again = void_second(&lane, unpaid);
         assert!(
             matches!(again, Err(Refusal::ReceiptVoided { .. })),
             "{paid}"
@@ -73,7 +78,7 @@ fn a_lane_without_a_terminal_gives_credit_for_a_charge() {
     let mut lane = Lane::after("in 103 7391 / scan book / with card / terminal approves");
     lane.terminal = None;
 
-    let events = void_second(&lane, &[]).unwrap();
+    let events = void_second(&lane, (&[], 0)).unwrap();
     lane.append(events);
     assert_matches!(lane.receipt().tenders[..], [Tender::StoreCredit { .. }]);
 }
@@ -82,7 +87,7 @@ fn a_lane_without_a_terminal_gives_credit_for_a_charge() {
 fn refuses_during_a_sale_or_after_a_return() {
     let after = |more: &str| {
         let lane = Lane::after(&format!("in 103 7391 / scan book / cash / {more}"));
-        void_second(&lane, &[])
+        void_second(&lane, (&[], 0))
     };
     assert_eq!(after("scan book"), Err(Refusal::SaleOpen));
     assert_refused!(after("return 3-000001 1 / cash"), NotVoidable);

@@ -367,18 +367,19 @@ impl ReservationClient {
 
             let is_leader = self.core.replica.watch_status().borrow().is_leader;
             let found = self.core.state.view(|store| {
-                let mut found = store.pending_duplicates(self.core.identity.lane)?;
+                let lane = self.core.identity.lane;
+                let mut found = store.pending_duplicates(lane)?;
                 if is_leader {
                     found.extend(store.orphaned_duplicates()?);
                 }
 
-                let mut voidable = Vec::new();
-                for duplicate in found.into_values() {
-                    if store.is_first_receipt_intact(&duplicate)? {
-                        voidable.push(duplicate);
-                    }
+                // An entry that the store has not applied yet may have reversed a payment.
+                let applied = store.lane(lane)?.map(|record| record.head);
+                if !found.is_empty() && applied != Some(self.core.own_head()) {
+                    register.flush_signal.mark_due(before);
+                    found.clear();
                 }
-                Ok(voidable)
+                Ok(found.into_values())
             });
             // If the state is unreadable, the duplicates stay pending until the next round.
             for duplicate in found.into_iter().flatten() {
@@ -401,7 +402,7 @@ impl ReservationClient {
                 .register
                 .cart
                 .as_ref()
-                .map(|cart| store.takeover_lane(&cart.takeover_id()))
+                .map(|cart| store.takeover_lane(cart.id, cart.takeovers))
                 .transpose()?;
             let mut wallet = self.wallet();
             // The store's data about this lane is complete only when it has applied this lane's whole
