@@ -78,6 +78,13 @@ impl OfflineCardRecord {
         accepted.saturating_sub(self.refunded_minor).max(0)
     }
 
+    fn sent_back_note(&self) -> Option<Note> {
+        let currency = self.payment.card.approval.amount.currency();
+        let amount = Money::from_minor(self.sent_back_minor, currency);
+        (self.is_declined() && self.sent_back_minor > 0)
+            .then(|| exception::RefundMayBePaid { amount }.note())
+    }
+
     /// Returns the exception message for the outcome, if a manager needs to act on it.
     pub(crate) fn note(&self, was_lost: bool) -> Option<Note> {
         let CardPayment {
@@ -92,6 +99,11 @@ impl OfflineCardRecord {
             }
             CardOutcome::Declined { reason } | CardOutcome::Withdrawn { reason } if is_lost => {
                 exception::DeclinedLater { amount, reason }.note()
+            }
+            CardOutcome::Declined { reason } | CardOutcome::Withdrawn { reason }
+                if self.sent_back_minor > 0 =>
+            {
+                exception::DeclinedAfterRefund { reason }.note()
             }
             CardOutcome::Approved {
                 amount: charged, ..
@@ -114,7 +126,7 @@ impl OfflineCardRecord {
             .note()
         });
         let credited = self.credited.iter().filter(|_| is_lost).cloned();
-        let details = reclaimed.chain(credited);
+        let details = reclaimed.chain(credited).chain(self.sent_back_note());
         Some(details.fold(paid.note().followed_by(now), Note::followed_by))
     }
 }
@@ -195,7 +207,7 @@ impl Rules<'_> {
                 record.refunded_minor = refunded_minor;
                 self.put_offline_card(&record)?;
 
-                if record.unrefunded_minor() == 0 {
+                if record.unrefunded_minor() == 0 && record.sent_back_note().is_none() {
                     let settlement =
                         Settlement::by_rule(receipt.priced_at, "the payment was refunded");
                     self.settle_unpaid(reference, &settlement)?;
@@ -211,6 +223,36 @@ impl Rules<'_> {
             self.report_excess_exposure(entry)?;
         }
         Ok(())
+    }
+
+    /// Records that a terminal has approved a refund of `source`, if that is an offline payment. The refund may have been on
+    /// its way while the payment was declined.
+    pub fn record_sent_refund(
+        &mut self,
+        entry: &Entry,
+        source: &CardTenderRef,
+        amount: Money,
+    ) -> Result<()> {
+        let Some(mut record) = self.view().offline_card_of(source)? else {
+            return Ok(());
+        };
+        record.sent_back_minor = record.sent_back_minor.saturating_add(amount.minor());
+        self.put_offline_card(&record)?;
+
+        let (Some(warning), Some(message)) = (record.sent_back_note(), record.note(false)) else {
+            return Ok(());
+        };
+
+        let reference = &record.payment.card.reference;
+        let subject = Subject::of(reference);
+        let mut exceptions = self.view().exception_list()?.into_iter();
+        let open = exceptions.find(|it| {
+            it.kind == ExceptionKind::CardUnpaid && it.subject == subject && it.settled.is_none()
+        });
+        match open {
+            Some(raised) => self.add_to_exception(raised.number, warning),
+            None => self.raise_conflict(ExceptionKind::CardUnpaid, reference, entry.id(), message),
+        }
     }
 
     /// Records the account payments that offline payments have funded, and the gift cards that they have funded through an
@@ -350,6 +392,7 @@ impl Rules<'_> {
             payment: payment.clone(),
             outcome: None,
             refunded_minor: *sold.refunded_minor.get(&source.tender).unwrap_or(&0),
+            sent_back_minor: 0,
             loads: Vec::new(),
             credited: Vec::new(),
         };

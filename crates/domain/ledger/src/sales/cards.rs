@@ -92,6 +92,19 @@ impl Rules<'_> {
         };
 
         self.check_refunded_card(entry, event)?;
+        if let CardEvent::CardResponded {
+            request,
+            response: CardResponse::Approved { approval },
+            ..
+        } = event
+            && let CardOperation::Refund {
+                source: Some(source),
+                ..
+            } = &request.operation
+        {
+            self.record_sent_refund(entry, source, approval.amount)?;
+        }
+
         self.apply_card_outcome(entry, event)?;
         self.record_contested_card(entry, event)
     }

@@ -168,6 +168,9 @@ pub struct OfflineCardRecord {
     pub payment: OfflineCardPayment,
     pub outcome: Option<CardOutcome>,
     pub refunded_minor: i64,
+    /// The part of the refunds that a terminal has approved. If the payment is declined, they may still be paid out.
+    #[serde(default)]
+    pub sent_back_minor: i64,
     /// The amounts that the payment loaded onto gift cards, in minor units. They are known once its receipt is.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loads: Vec<(model::BearerCode, i64)>,

@@ -293,3 +293,30 @@ fn a_deferred_refund_of_a_declined_payment_is_not_owed() {
     store.ingest_event(&mut a, settled(&payment, declined()));
     assert_eq!(store.view().is_refund_owed(lane('b'), &request), Ok(false));
 }
+
+#[test]
+fn a_refund_that_went_through_before_a_decline_is_reported_in_any_order() {
+    let receipt = offline_receipt();
+    let payment = receipt.offline_card_payments().next().unwrap();
+    let request = card_request(8, card_refund(198, &payment.card.approval.transaction));
+    let response = model::CardResponse::Approved {
+        approval: Box::new(approval(198, "T8", false)),
+    };
+
+    let facts = [
+        register_fact(crate::common::card_responded(&request, response, true)),
+        completed_fact(refund_of(&payment, 198)),
+        register_fact(settled(&payment, declined())),
+    ];
+    for order in itertools::Itertools::permutations(0..facts.len(), facts.len()) {
+        let (mut store, mut a, _) = two_lanes();
+        store.ingest_receipt(&mut a, receipt.clone());
+        for at in &order {
+            store.ingest_fact(&mut a, facts[*at].clone());
+        }
+
+        assert_eq!(open_kinds(&store), [ExceptionKind::CardUnpaid], "{order:?}");
+        let message = open_exceptions(&store)[0].message.to_string();
+        assert!(message.contains("refunded 1.98"), "{order:?}: {message}");
+    }
+}
