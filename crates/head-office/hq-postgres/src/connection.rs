@@ -16,7 +16,8 @@ use tokio_postgres::types::{FromSql, Type};
 use tokio_postgres::{Client, Error, Statement};
 
 use crate::PostgresAddress;
-use crate::values::{Column, Parameter, copy_data, parameter_types};
+use crate::bulk::{self, Executions, Server};
+use crate::values::{Argument, Column, copy_data};
 
 /// The time allowed for connecting, and for starting a transaction on a connection that has been idle.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -49,6 +50,7 @@ pub struct PostgresConnection {
 /// A live connection. Dropping it closes the socket.
 struct Session {
     client: Client,
+    server: Server,
     /// Each SQL text is prepared once for each combination of parameter types.
     statements: HashMap<String, Vec<(Vec<Type>, Statement)>>,
     /// Drives the connection during a call. It is `None` only while the session is being dropped.
@@ -71,11 +73,18 @@ impl Session {
         let connect = Box::pin(async {
             let client = address.connect().await?;
             client.batch_execute(SESSION_SETTINGS).await?;
-            Ok(client)
+
+            let select = "SELECT FROM pg_extension WHERE extname = 'citus'";
+            let server = match client.query_opt(select, &[]).await? {
+                Some(_) => Server::Citus,
+                None => Server::Postgres,
+            };
+            Ok((client, server))
         });
         match run_within(&runtime, CONNECT_TIMEOUT, connect) {
-            Ok(client) => Ok(Session {
+            Ok((client, server)) => Ok(Session {
                 client,
+                server,
                 statements: HashMap::new(),
                 runtime: Some(runtime),
             }),
@@ -225,8 +234,22 @@ impl PostgresConnection {
         self.run(CONNECT_TIMEOUT, begin)
     }
 
-    fn prepare(&self, sql: &str, params: &[Params]) -> Result<Statement> {
-        let types = parameter_types(params);
+    /// Prepares to run `sql` for each list of parameters. Returns a statement, and the arguments of each of its executions.
+    fn plan<'a>(
+        &self,
+        sql: &str,
+        params: &'a [Params],
+    ) -> Result<(Statement, Vec<Vec<Argument<'a>>>)> {
+        let server = self.session.borrow().as_ref().map(|session| session.server);
+        let Executions {
+            sql,
+            types,
+            arguments,
+        } = bulk::plan(server.ok_or_else(unreachable_database)?, sql, params);
+        Ok((self.prepare(&sql, types)?, arguments))
+    }
+
+    fn prepare(&self, sql: &str, types: Vec<Type>) -> Result<Statement> {
         if let Some(session) = self.session.borrow().as_ref()
             && let Some(variants) = session.statements.get(sql)
             && let Some((_, statement)) = variants.iter().find(|(known, _)| *known == types)
@@ -277,21 +300,21 @@ impl SqlConnection for PostgresConnection {
     }
 
     fn execute_each(&self, sql: &str, params: &[Params]) -> Result<u64> {
-        let statement = self.prepare(sql, params)?;
+        let (statement, arguments) = self.plan(sql, params)?;
         self.call(RESPONSE_TIMEOUT, async |client| {
             // Each request is sent when its future is first polled, which pipelines them in order.
-            let requests = params
+            let requests = arguments
                 .iter()
-                .map(|list| client.execute_raw(&statement, list.iter().map(Parameter)));
+                .map(|list| client.execute_raw(&statement, list.iter().map(Argument::as_sql)));
             Ok(try_join_all(requests).await?.into_iter().sum())
         })
     }
 
     fn query_each(&self, sql: &str, params: &[Params]) -> Result<Vec<SqlRow>> {
-        let statement = &self.prepare(sql, params)?;
+        let (statement, arguments) = &self.plan(sql, params)?;
         self.call(RESPONSE_TIMEOUT, async |client| {
-            let requests = params.iter().map(|list| async move {
-                let rows = client.query_raw(statement, list.iter().map(Parameter));
+            let requests = arguments.iter().map(|list| async move {
+                let rows = client.query_raw(statement, list.iter().map(Argument::as_sql));
                 rows.await?.try_collect::<Vec<_>>().await
             });
             let rows = try_join_all(requests).await?.into_iter().flatten();
@@ -306,7 +329,7 @@ impl SqlConnection for PostgresConnection {
     fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Params]) -> Result<()> {
         let columns = columns.join(", ");
         let copy = format!("COPY {table} ({columns}) FROM STDIN (FORMAT binary)");
-        let statement = self.prepare(&copy, &[])?;
+        let statement = self.prepare(&copy, Vec::new())?;
         self.call(RESPONSE_TIMEOUT, async |client| {
             let mut sink = pin!(client.copy_in(&statement).await?);
             sink.send(copy_data(rows)).await?;

@@ -6,6 +6,7 @@
 //! happened, and no error or log message contains the database's URL, which may hold a password.
 
 mod address;
+mod bulk;
 mod connection;
 mod values;
 

@@ -76,6 +76,22 @@ impl ToSql for Parameter<'_> {
     to_sql_checked!();
 }
 
+/// The value of a parameter in one execution.
+#[derive(Debug)]
+pub(crate) enum Argument<'a> {
+    One(Parameter<'a>),
+    Each(Vec<Parameter<'a>>),
+}
+
+impl Argument<'_> {
+    pub fn as_sql(&self) -> &(dyn ToSql + Sync) {
+        match self {
+            Argument::One(value) => value,
+            Argument::Each(values) => values,
+        }
+    }
+}
+
 pub(crate) struct Column(pub SqlValue);
 
 impl FromSql<'_> for Column {

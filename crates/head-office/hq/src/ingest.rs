@@ -545,7 +545,7 @@ impl<'a> Ingestion<'a> {
         });
         self.tx.run_each("INSERT INTO lane (store, lane, number, name, next_seq, hash, forks, quarantined, forked_ms)
              VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
-             ON CONFLICT (store, lane) DO UPDATE SET number = excluded.number, name = excluded.name,
+             /* distinct keys */ ON CONFLICT (store, lane) DO UPDATE SET number = excluded.number, name = excluded.name,
                  next_seq = excluded.next_seq, hash = excluded.hash, forks = excluded.forks,
                  quarantined = excluded.quarantined, forked_ms = excluded.forked_ms", rows)
     }
@@ -561,7 +561,7 @@ impl<'a> Ingestion<'a> {
         }
         self.tx.execute_each(
             "INSERT INTO total (store, day, lane, total) VALUES ($1, $2, $3, $4)
-             ON CONFLICT (store, day, lane) DO UPDATE SET total = excluded.total",
+             /* distinct keys */ ON CONFLICT (store, day, lane) DO UPDATE SET total = excluded.total",
             kept,
         )?;
         let delete = "DELETE FROM total WHERE store = $1 AND day = $2 AND lane = $3";

@@ -7,10 +7,10 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use ledger::StoreId;
-pub use reports::params;
 pub(crate) use reports::sql_row;
 use reports::value::Columns;
 pub use reports::value::{Cbor, FromSqlRow, FromSqlValue, SqlValue, ToSqlValue};
+pub use reports::{DISTINCT_KEYS, params};
 use serde::de::DeserializeOwned;
 
 use crate::{HqError, Result};
@@ -37,7 +37,7 @@ pub trait SqlConnection: Send {
     fn execute_script(&self, sql: &str) -> Result<()>;
 
     /// Runs a statement once for each list of parameters, in order and in one round trip. Returns the total
-    /// number of rows changed.
+    /// number of rows changed. An engine may combine the executions. See [`DISTINCT_KEYS`].
     fn execute_each(&self, sql: &str, params: &[Params]) -> Result<u64>;
 
     /// Runs a query once for each list of parameters, in order and in one round trip. Returns all rows.

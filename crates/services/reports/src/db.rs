@@ -12,6 +12,10 @@ pub struct ReportError(pub String);
 
 pub(crate) type Result<T> = std::result::Result<T, ReportError>;
 
+/// Marks an `INSERT` with `ON CONFLICT DO UPDATE` whose lists of parameters all have different keys. An engine can then
+/// write them with one statement.
+pub const DISTINCT_KEYS: &str = "/* distinct keys */";
+
 /// An open transaction on SQLite or PostgreSQL. Parameters are written `$1`, `$2` and so on.
 pub trait ReportDb {
     /// Runs a statement once for each list of parameters, and returns all rows. Blocks.
@@ -60,18 +64,20 @@ pub(crate) fn insert(
     let Some(first) = rows.first() else {
         return Ok(());
     };
-    db.run(&insert_sql(table, conflict, 1, first.len()), rows)
-        .map(drop)
+
+    let places = (1..=first.len()).map(|at| format!("${at}")).join(", ");
+    let sql = format!("INSERT INTO {table} AS t VALUES ({places}) {conflict}");
+    db.run(&sql, rows).map(drop)
 }
 
-fn insert_sql(table: &str, conflict: &str, rows: usize, columns: usize) -> String {
-    let row = |row: usize| {
-        (1..=columns)
-            .map(|at| format!("${}", row * columns + at))
-            .join(", ")
-    };
-    let values = (0..rows).map(row).join("), (");
-    format!("INSERT INTO {table} AS t VALUES ({values}) {conflict}")
+/// Like [`insert`], for rows whose keys are all different.
+pub(crate) fn insert_distinct(
+    db: &dyn ReportDb,
+    table: &str,
+    conflict: &str,
+    rows: Vec<Vec<SqlValue>>,
+) -> Result<()> {
+    insert(db, table, &format!("{DISTINCT_KEYS} {conflict}"), rows)
 }
 
 /// Returns the `ON CONFLICT` clause that adds the columns `amounts` to the existing row `t`.
@@ -89,19 +95,9 @@ pub fn add_rows(
     table: &str,
     key: &str,
     amounts: &[&str],
-    mut rows: Vec<Vec<SqlValue>>,
+    rows: Vec<Vec<SqlValue>>,
 ) -> Result<()> {
-    // PostgreSQL spends more time on a statement than on a row.
-    const ROWS_PER_STATEMENT: usize = 16;
-
-    let conflict = add_on_conflict(key, amounts);
-    let rest = rows.split_off(rows.len() - rows.len() % ROWS_PER_STATEMENT);
-    if let Some(first) = rows.first() {
-        let sql = insert_sql(table, &conflict, ROWS_PER_STATEMENT, first.len());
-        let lists = rows.chunks(ROWS_PER_STATEMENT).map(<[_]>::concat);
-        db.run(&sql, lists.collect())?;
-    }
-    insert(db, table, &conflict, rest)
+    insert_distinct(db, table, &add_on_conflict(key, amounts), rows)
 }
 
 /// The parameters of a query under construction.

@@ -27,7 +27,7 @@ mod types;
 pub mod value;
 
 pub use balances::{BalanceMovement, balance_movements};
-pub use db::{ReportDb, ReportError, add_rows};
+pub use db::{DISTINCT_KEYS, ReportDb, ReportError, add_rows};
 pub use file::ReportFile;
 pub use movements::receipt_costs;
 pub use projection::{ReportBatch, clear, cursors, table_names};

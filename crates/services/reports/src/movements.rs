@@ -10,7 +10,7 @@ use model::{CostCause, CostEntry, MovementRank, SaleKey, StockValue, StoreId, Va
 use money::{Currency, Money, UnitCost};
 use serde::{Deserialize, Serialize};
 
-use crate::db::{Result, insert, key_text, query_each};
+use crate::db::{Result, insert, insert_distinct, key_text, query_each};
 use crate::derive::receipt_groups;
 use crate::origin::{Origin, Stamp};
 use crate::rollup::{Kind, Measures, Rollup};
@@ -430,7 +430,7 @@ fn revalue_items(
 
     let conflict = "ON CONFLICT (store, item, stamp, part) DO UPDATE SET cause = excluded.cause,
         unit_cost = excluded.unit_cost, worth = excluded.worth, milli = excluded.milli, on_hand = excluded.on_hand";
-    insert(db, "report_movement", conflict, rows)?;
+    insert_distinct(db, "report_movement", conflict, rows)?;
     Ok(next)
 }
 

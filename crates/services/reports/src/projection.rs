@@ -11,7 +11,7 @@ use ledger::{
 };
 use model::{LaneId, StoreId};
 
-use crate::db::{Result, execute_each, insert, key_text, query_each};
+use crate::db::{Result, execute_each, insert, insert_distinct, key_text, query_each};
 use crate::derive::{Derived, JournalState};
 use crate::rollup::Sums;
 use crate::value::Cbor;
@@ -130,7 +130,7 @@ impl ReportBatch {
         });
         let conflict = "ON CONFLICT (store, lane) DO UPDATE SET next_seq = excluded.next_seq,
                         hash = excluded.hash, at_ms = excluded.at_ms, state = excluded.state";
-        insert(db, "report_journal", conflict, rows.collect())?;
+        insert_distinct(db, "report_journal", conflict, rows.collect())?;
         save(db, store, derived, sums).map(|()| true)
     }
 }
@@ -192,7 +192,7 @@ fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived, sums: &mut Sums
     let latest =
         "ON CONFLICT (store, kind, id) DO UPDATE SET at_ms = excluded.at_ms, name = excluded.name
                   WHERE (excluded.at_ms, excluded.name) > (t.at_ms, t.name)";
-    insert(db, "report_name", latest, names.collect())?;
+    insert_distinct(db, "report_name", latest, names.collect())?;
     insert(db, "report_receipt", "", derived.receipts)?;
     insert(db, "report_balance", "", derived.balances)?;
     insert(db, "report_close", "", derived.closes)?;
