@@ -13,7 +13,7 @@ use wire::{HqBatch, HqLaneKey};
 
 use crate::enrollment::check_text;
 use crate::keyring::{KEYS_MAX, Keyring};
-use crate::sql::Tx;
+use crate::sql::{Tx, params};
 use crate::{HeadOffice, Result};
 
 /// The keys of the stores that have uploaded to this process. They may be out of date, so a batch is never
@@ -33,16 +33,31 @@ impl JournalKeys {
         store: StoreId,
         verifier: &Arc<dyn LaneVerifier>,
     ) -> Result<JournalKeys> {
-        let Keyring(keys) = Keyring::load(tx, store)?;
-        let mut peers = BTreeMap::new();
-        for key in keys.into_values() {
-            peers.entry(key.lane).or_insert(key.peer);
+        Ok(JournalKeys::load_each(tx, &[store], verifier)?.remove(0))
+    }
+
+    /// Returns the keys of each store, in the same order.
+    pub(crate) fn load_each(
+        tx: &Tx<'_>,
+        stores: &[StoreId],
+        verifier: &Arc<dyn LaneVerifier>,
+    ) -> Result<Vec<JournalKeys>> {
+        let select = "SELECT store, lane, peer FROM lane_key WHERE store = $1 ORDER BY number";
+        let rows = tx.fetch_each(select, stores.iter().map(|store| params![store]))?;
+
+        let mut peers = BTreeMap::<StoreId, BTreeMap<_, _>>::new();
+        for (store, lane, peer) in rows {
+            peers.entry(store).or_default().entry(lane).or_insert(peer);
         }
 
-        Ok(JournalKeys {
-            lanes: Arc::new(LaneKeys { store, peers }),
-            verifier: verifier.clone(),
-        })
+        let keys = stores.iter().map(|&store| {
+            let peers = peers.remove(&store).unwrap_or_default();
+            JournalKeys {
+                lanes: Arc::new(LaneKeys { store, peers }),
+                verifier: verifier.clone(),
+            }
+        });
+        Ok(keys.collect())
     }
 
     pub(crate) fn is_signed(&self, entry: &Entry) -> bool {

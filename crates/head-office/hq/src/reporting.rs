@@ -11,7 +11,7 @@ use std::sync::mpsc;
 
 use futures::{FutureExt, StreamExt, stream};
 use ledger::{Head, LaneId, StoreId};
-use reports::{ReportBatch, ReportDb, ReportError, ReportScope};
+use reports::{ReportBatch, ReportCursor, ReportDb, ReportError, ReportScope};
 
 use crate::segments::Branch;
 use crate::sql::{Params, Tx, params};
@@ -86,20 +86,32 @@ fn group_stores(lag: BTreeMap<StoreId, u64>) -> Vec<Vec<StoreId>> {
     groups
 }
 
-/// Reads a store's part of a step. `bytes` counts the entries of all parts.
-fn plan(tx: &Tx<'_>, keys: &JournalKeys, bytes: &mut usize) -> Result<Step> {
-    let store = keys.lanes.store;
-    let cursors = tx.reports(|db| reports::cursors(db, store))?;
-    let select = "SELECT lane, next_seq, hash FROM lane WHERE store = $1";
-    let mut lanes = tx.query(
-        select,
-        params![store],
-        |(lane, next_seq, hash): (LaneId, _, _)| {
-            let cursor = cursors.get(&lane).copied().unwrap_or_default();
-            (lane, Head { next_seq, hash }, cursor)
-        },
-    )?;
+/// A journal's head, and the part of it that the reports include.
+type Position = (LaneId, Head, ReportCursor);
 
+fn load_positions(tx: &Tx<'_>, stores: &[StoreId]) -> Result<BTreeMap<StoreId, Vec<Position>>> {
+    let cursors = tx.reports(|db| reports::cursors_of_stores(db, stores))?;
+
+    let select = "SELECT store, lane, next_seq, hash FROM lane WHERE store = $1";
+    let rows = tx.fetch_each(select, stores.iter().map(|store| params![store]))?;
+
+    let mut positions = BTreeMap::<StoreId, Vec<Position>>::new();
+    for (store, lane, next_seq, hash) in rows {
+        let cursor = cursors.get(&(store, lane)).copied().unwrap_or_default();
+        let position = (lane, Head { next_seq, hash }, cursor);
+        positions.entry(store).or_default().push(position);
+    }
+    Ok(positions)
+}
+
+/// Reads a store's part of a step. `bytes` counts the entries of all parts.
+fn plan(
+    tx: &Tx<'_>,
+    keys: &JournalKeys,
+    mut lanes: Vec<Position>,
+    bytes: &mut usize,
+) -> Result<Step> {
+    let store = keys.lanes.store;
     lanes.retain(|(_, head, cursor)| *head != cursor.head);
     // Costs are cheapest to derive in timestamp order.
     lanes.sort_by_key(|(lane, _, cursor)| (cursor.at_ms, *lane));
@@ -179,9 +191,12 @@ impl HeadOffice {
         let verifier = self.verifier.clone();
         let planned = self.read(move |tx| {
             let mut bytes = 0;
-            let steps = stores.iter().map(|store| {
-                let keys = JournalKeys::load(tx, *store, &verifier)?;
-                Ok((plan(tx, &keys, &mut bytes)?, keys))
+            let mut positions = load_positions(tx, &stores)?;
+
+            let all = JournalKeys::load_each(tx, &stores, &verifier)?;
+            let steps = all.into_iter().map(|keys| {
+                let lanes = positions.remove(&keys.lanes.store).unwrap_or_default();
+                Ok((plan(tx, &keys, lanes, &mut bytes)?, keys))
             });
             steps.collect::<Result<Vec<_>>>()
         });

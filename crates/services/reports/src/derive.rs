@@ -51,6 +51,8 @@ pub(crate) struct Derived {
     pub movements: Vec<Movement>,
     /// Head office's news about the costs of transfers, by number.
     pub shipments: Vec<(String, Stamp, ShippedCosts)>,
+    /// The new cursors.
+    pub journals: Vec<Vec<SqlValue>>,
     pub receipts: Vec<Vec<SqlValue>>,
     pub balances: Vec<Vec<SqlValue>>,
     pub closes: Vec<Vec<SqlValue>>,

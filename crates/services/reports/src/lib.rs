@@ -30,7 +30,7 @@ pub use balances::{BalanceMovement, balance_movements};
 pub use db::{DISTINCT_KEYS, ReportDb, ReportError, add_rows};
 pub use file::ReportFile;
 pub use movements::receipt_costs;
-pub use projection::{ReportBatch, clear, cursors, table_names};
+pub use projection::{ReportBatch, clear, cursors, cursors_of_stores, table_names};
 pub use pruning::{LINE_DAYS, first_kept_day};
 pub use query::lists::{audit_trail, cash_counts, day_closes, receipts, stock_movements};
 pub use query::outages::outages;

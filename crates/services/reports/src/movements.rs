@@ -11,7 +11,7 @@ use money::{Currency, Money, UnitCost};
 use serde::{Deserialize, Serialize};
 
 use crate::db::{Result, insert, insert_distinct, key_text, query_each};
-use crate::derive::receipt_groups;
+use crate::derive::{Derived, receipt_groups};
 use crate::origin::{Origin, Stamp};
 use crate::rollup::{Kind, Measures, Rollup};
 use crate::value::{Cbor, SqlValue};
@@ -311,8 +311,16 @@ struct Pending {
     new: Vec<Movement>,
 }
 
-fn pending<'a>(all: &'a mut BTreeMap<String, Pending>, item: &str, from: Stamp) -> &'a mut Pending {
-    let one = all.entry(item.to_owned()).or_insert(Pending {
+/// An item in one store.
+type ItemKey = (StoreId, String);
+
+fn pending<'a>(
+    all: &'a mut BTreeMap<ItemKey, Pending>,
+    store: StoreId,
+    item: &str,
+    from: Stamp,
+) -> &'a mut Pending {
+    let one = all.entry((store, item.to_owned())).or_insert(Pending {
         from,
         new: Vec::new(),
     });
@@ -320,15 +328,32 @@ fn pending<'a>(all: &'a mut BTreeMap<String, Pending>, item: &str, from: Stamp) 
     one
 }
 
-/// Stores new movements and the senders' news about transfers, values everything that they affect, and adds the
-/// changes in the cost of sales to `rollup`.
-pub(crate) fn save(
+/// Stores each store's new movements and its senders' news about transfers, values everything that they affect, and adds
+/// the changes in the cost of sales to its rollup.
+pub(crate) fn save(db: &dyn ReportDb, all: &mut BTreeMap<StoreId, Derived>) -> Result<()> {
+    let mut items = BTreeMap::new();
+    let mut stores = BTreeMap::new();
+
+    for (store, derived) in all {
+        let new = std::mem::take(&mut derived.movements);
+        let amendments = amend(db, *store, new, &derived.shipments, &mut items)?;
+        stores.insert(*store, (amendments, &mut derived.rollup));
+    }
+
+    for _ in 0..MERGE_DEPTH_MAX {
+        items = revalue_items(db, items, &mut stores)?;
+    }
+    Ok(())
+}
+
+/// Stores news about transfers, and adds the items that it or the new movements affect to `items`.
+fn amend(
     db: &dyn ReportDb,
     store: StoreId,
     new: Vec<Movement>,
-    news: Vec<(String, Stamp, ShippedCosts)>,
-    rollup: &mut Rollup,
-) -> Result<()> {
+    news: &[(String, Stamp, ShippedCosts)],
+    items: &mut BTreeMap<ItemKey, Pending>,
+) -> Result<Amendments> {
     let rows = news
         .iter()
         .map(|(number, stamp, costs)| params![store, number, stamp, Cbor(costs)]);
@@ -350,54 +375,48 @@ pub(crate) fn save(
     amendments
         .shipped
         .extend(shipped.into_iter().map(|(number, costs)| (number, costs.0)));
-    let mut items = BTreeMap::new();
     for one in versions.iter().chain(&new) {
-        pending(&mut items, &one.item, one.origin.stamp);
+        pending(items, store, &one.item, one.origin.stamp);
         if let Some((document, rank)) = one.document.clone().zip(one.rank()) {
             let highest = amendments.ranks.entry(document).or_insert(rank);
             *highest = rank.max(*highest);
         }
     }
     for one in new {
-        pending(&mut items, &one.item, one.origin.stamp)
+        pending(items, store, &one.item, one.origin.stamp)
             .new
             .push(one);
     }
-
-    for _ in 0..MERGE_DEPTH_MAX {
-        items = revalue_items(db, store, items, &mut amendments, rollup)?;
-    }
-    Ok(())
+    Ok(amendments)
 }
 
 /// Values the items' movements, and returns the items to which merges pass on a value.
 fn revalue_items(
     db: &dyn ReportDb,
-    store: StoreId,
-    items: BTreeMap<String, Pending>,
-    amendments: &mut Amendments,
-    rollup: &mut Rollup,
-) -> Result<BTreeMap<String, Pending>> {
+    items: BTreeMap<ItemKey, Pending>,
+    stores: &mut BTreeMap<StoreId, (Amendments, &mut Rollup)>,
+) -> Result<BTreeMap<ItemKey, Pending>> {
     let select =
         "SELECT * FROM report_movement WHERE store = $1 AND item = $2 AND stamp >= coalesce(
         (SELECT stamp FROM report_movement WHERE store = $1 AND item = $2 AND stamp < $3
          ORDER BY stamp DESC LIMIT 1 OFFSET $4), $5)";
-    let key = |item: &str, from: Stamp, lookback: usize| {
+    let key = |(store, item): &ItemKey, from: Stamp, lookback: usize| {
         params![store, item, from, lookback, Vec::<u8>::new()]
     };
 
     let keys = items.iter().map(|(item, one)| key(item, one.from, 0));
-    let mut stored = BTreeMap::<String, Vec<Movement>>::new();
+    let mut stored = BTreeMap::<ItemKey, Vec<Movement>>::new();
     for movement in query_each::<Movement>(db, select, keys.collect())? {
         stored
-            .entry(movement.item.clone())
+            .entry((movement.origin.store, movement.item.clone()))
             .or_default()
             .push(movement);
     }
 
     let mut rows = Vec::new();
     let mut next = BTreeMap::new();
-    for (item, Pending { from, new }) in &items {
+    for (item @ (store, _), Pending { from, new }) in &items {
+        let (amendments, rollup) = stores.get_mut(store).expect("every item has a store");
         let mut window = Window::new(stored.remove(item).unwrap_or_default(), new, amendments);
         let mut lookback = 1;
         while window.opening.is_too_late_for(&window.entries) {
@@ -413,7 +432,7 @@ fn revalue_items(
             if let Some(CostCause::MergedInto(into)) = &movement.valued.cause {
                 let cost = movement.valued.worth.and_then(|worth| worth.passed_on);
                 amendments.merged.insert(movement.origin.stamp, cost);
-                pending(&mut next, &key_text(&into.0), movement.origin.stamp);
+                pending(&mut next, *store, &key_text(&into.0), movement.origin.stamp);
             }
             if stored
                 .as_ref()

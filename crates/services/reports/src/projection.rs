@@ -13,8 +13,7 @@ use model::{LaneId, StoreId};
 
 use crate::db::{Result, execute_each, insert, insert_distinct, key_text, query_each};
 use crate::derive::{Derived, JournalState};
-use crate::rollup::Sums;
-use crate::value::Cbor;
+use crate::value::{Cbor, SqlValue};
 use crate::{ReportCursor, ReportDb, SCHEMA, movements, params, rollup};
 
 /// Decoded entries of one store. Decoding is slow, so it happens before the transaction begins.
@@ -37,64 +36,69 @@ impl ReportBatch {
         }
     }
 
-    /// Loads the counted receipts that this batch may repeat.
-    fn load_counted(&self, db: &dyn ReportDb) -> Result<CountedReceipts> {
-        let store = self.store;
-
-        let select = "SELECT hash FROM report_receipt WHERE store = $1 AND is_salvaged = 1";
-        let salvaged = query_each(db, select, vec![params![store]])?;
-
-        let numbers = self.entries.iter().filter_map(|(_, body)| {
-            let original = body.as_ref()?.salvaged_sale()?;
-            let number = key_text(&original.receipt()?.id);
-            Some(params![store, number])
-        });
-        let select = "SELECT hash FROM report_receipt WHERE store = $1 AND number = $2";
-        let journaled = query_each(db, select, numbers.collect())?;
-
-        Ok(CountedReceipts {
-            journaled: journaled.into_iter().map(ReceiptHash).collect(),
-            salvaged: salvaged.into_iter().map(ReceiptHash).collect(),
-        })
-    }
-
     /// Adds the entries that continue their journals, and ignores the others. If a journal has changed to another
     /// branch, this deletes the store's reports instead and returns `false`. The caller then starts over.
     pub fn apply(&self, db: &dyn ReportDb) -> Result<bool> {
         ReportBatch::apply_all(&[self], db)
     }
 
-    /// Like [`ReportBatch::apply`], for batches in the order of their stores, one for each. The sums that those share are
-    /// written once. Returns `false` if any store must start over.
+    /// Like [`ReportBatch::apply`], for batches in the order of their stores, one for each. They share their statements.
+    /// Returns `false` if any store must start over.
     pub fn apply_all(batches: &[&ReportBatch], db: &dyn ReportDb) -> Result<bool> {
         debug_assert!(
             batches.is_sorted_by(|one, next| one.store < next.store),
             "locks have one order"
         );
-        lock(db, batches.iter().map(|batch| batch.store))?;
+        let stores = || batches.iter().map(|batch| batch.store);
+        lock(db, stores())?;
 
-        let mut sums = Sums::default();
-        let mut is_complete = true;
-        for batch in batches {
-            is_complete &= batch.apply_locked(db, &mut sums)?;
+        let select =
+            "SELECT store, lane, next_seq, hash, state FROM report_journal WHERE store = $1";
+        let rows: Vec<(StoreId, LaneId, Head, Cbor<JournalState>)> =
+            query_each(db, select, stores().map(|store| params![store]).collect())?;
+
+        let mut journals = BTreeMap::<StoreId, Journals>::new();
+        for (store, lane, head, Cbor(state)) in rows {
+            journals
+                .entry(store)
+                .or_default()
+                .insert(lane, (head, state));
         }
-        sums.save(db).map(|()| is_complete)
+
+        let mut counted = load_counted(db, batches)?;
+        let mut all = BTreeMap::new();
+        for batch in batches {
+            let store = batch.store;
+            let mut derived = Derived {
+                counted: counted.remove(&store).unwrap_or_default(),
+                ..Derived::default()
+            };
+
+            if batch.derive(
+                db,
+                journals.remove(&store).unwrap_or_default(),
+                &mut derived,
+            )? {
+                all.insert(store, derived);
+            } else {
+                clear(db, store)?;
+            }
+        }
+
+        let is_complete = all.len() == batches.len();
+        save(db, all).map(|()| is_complete)
     }
 
-    fn apply_locked(&self, db: &dyn ReportDb, sums: &mut Sums) -> Result<bool> {
+    /// Derives the rows for the entries that continue `journals`. Returns `false` if one of those has forked.
+    fn derive(
+        &self,
+        db: &dyn ReportDb,
+        mut journals: Journals,
+        derived: &mut Derived,
+    ) -> Result<bool> {
         let store = self.store;
-        let select = "SELECT lane, next_seq, hash, state FROM report_journal WHERE store = $1";
-        let rows: Vec<(LaneId, Head, Cbor<JournalState>)> =
-            query_each(db, select, vec![params![store]])?;
-        let rows = rows
-            .into_iter()
-            .map(|(lane, head, state)| (lane, (head, state.0)));
-        let mut journals = BTreeMap::from_iter(rows);
-        let mut derived = Derived {
-            counted: self.load_counted(db)?,
-            ..Derived::default()
-        };
         let mut moved = BTreeSet::new();
+
         for (entry, body) in &self.entries {
             let (head, state) = journals.entry(entry.lane).or_default();
             let is_next = entry.seq == head.next_seq;
@@ -107,8 +111,9 @@ impl ReportBatch {
                 None => entry.check_follows(store, head).is_err(),
             };
             if is_forked {
-                return clear(db, store).map(|()| false);
+                return Ok(false);
             }
+
             if is_next {
                 *head = entry.head();
                 moved.insert(entry.lane);
@@ -117,7 +122,8 @@ impl ReportBatch {
                 }
             }
         }
-        let rows = moved.iter().map(|lane| {
+
+        derived.journals.extend(moved.iter().map(|lane| {
             let (head, state) = &journals[lane];
             params![
                 store,
@@ -127,12 +133,40 @@ impl ReportBatch {
                 state.at_ms,
                 Cbor(state)
             ]
-        });
-        let conflict = "ON CONFLICT (store, lane) DO UPDATE SET next_seq = excluded.next_seq,
-                        hash = excluded.hash, at_ms = excluded.at_ms, state = excluded.state";
-        insert_distinct(db, "report_journal", conflict, rows.collect())?;
-        save(db, store, derived, sums).map(|()| true)
+        }));
+        Ok(true)
     }
+}
+
+/// The part of each of a store's journals that the reports include.
+type Journals = BTreeMap<LaneId, (Head, JournalState)>;
+
+/// Loads the counted receipts that the batches may repeat.
+fn load_counted(
+    db: &dyn ReportDb,
+    batches: &[&ReportBatch],
+) -> Result<BTreeMap<StoreId, CountedReceipts>> {
+    let mut counted = BTreeMap::<StoreId, CountedReceipts>::new();
+
+    let select = "SELECT store, hash FROM report_receipt WHERE store = $1 AND is_salvaged = 1";
+    let stores = batches.iter().map(|batch| params![batch.store]);
+    for (store, hash) in query_each(db, select, stores.collect())? {
+        let known = counted.entry(store).or_default();
+        known.salvaged.insert(ReceiptHash(hash));
+    }
+
+    let numbers = batches.iter().flat_map(|batch| {
+        batch.entries.iter().filter_map(|(_, body)| {
+            let original = body.as_ref()?.salvaged_sale()?;
+            Some(params![batch.store, key_text(&original.receipt()?.id)])
+        })
+    });
+    let select = "SELECT store, hash FROM report_receipt WHERE store = $1 AND number = $2";
+    for (store, hash) in query_each(db, select, numbers.collect())? {
+        let known = counted.entry(store).or_default();
+        known.journaled.insert(ReceiptHash(hash));
+    }
+    Ok(counted)
 }
 
 pub(crate) fn lock(db: &dyn ReportDb, stores: impl IntoIterator<Item = StoreId>) -> Result<()> {
@@ -176,42 +210,69 @@ fn assemble_parts(db: &dyn ReportDb, body: &EntryBody) -> Result<Vec<RecordChang
     Ok(Vec::new())
 }
 
-fn save(db: &dyn ReportDb, store: StoreId, mut derived: Derived, sums: &mut Sums) -> Result<()> {
-    movements::save(
-        db,
-        store,
-        derived.movements,
-        derived.shipments,
-        &mut derived.rollup,
-    )?;
-    derived.rollup.save(db, store, sums)?;
-    let names = derived
-        .names
-        .iter()
-        .map(|((kind, id), (at_ms, name))| params![store, *kind as u8, id, at_ms, name]);
+fn save(db: &dyn ReportDb, mut all: BTreeMap<StoreId, Derived>) -> Result<()> {
+    movements::save(db, &mut all)?;
+
+    let mut rollups = BTreeMap::new();
+    let mut names = Vec::new();
+    for (store, derived) in &mut all {
+        rollups.insert(*store, std::mem::take(&mut derived.rollup));
+        for ((kind, id), (at_ms, name)) in &derived.names {
+            names.push(params![store, *kind as u8, id, at_ms, name]);
+        }
+    }
+
+    let mut take = |rows: fn(&mut Derived) -> &mut Vec<Vec<SqlValue>>| {
+        Vec::from_iter(all.values_mut().flat_map(|it| std::mem::take(rows(it))))
+    };
+
+    let moved = "ON CONFLICT (store, lane) DO UPDATE SET next_seq = excluded.next_seq,
+                 hash = excluded.hash, at_ms = excluded.at_ms, state = excluded.state";
+    insert_distinct(db, "report_journal", moved, take(|it| &mut it.journals))?;
+
     let latest =
         "ON CONFLICT (store, kind, id) DO UPDATE SET at_ms = excluded.at_ms, name = excluded.name
                   WHERE (excluded.at_ms, excluded.name) > (t.at_ms, t.name)";
-    insert_distinct(db, "report_name", latest, names.collect())?;
-    insert(db, "report_receipt", "", derived.receipts)?;
-    insert(db, "report_balance", "", derived.balances)?;
-    insert(db, "report_close", "", derived.closes)?;
+    insert_distinct(db, "report_name", latest, names)?;
+    insert(db, "report_receipt", "", take(|it| &mut it.receipts))?;
+    insert(db, "report_balance", "", take(|it| &mut it.balances))?;
+
+    insert(db, "report_close", "", take(|it| &mut it.closes))?;
     let mark =
         "UPDATE report_close SET is_replaced = 1 WHERE store = $1 AND substr(stamp, 13) = $2";
-    execute_each(db, mark, derived.recounted)?;
-    insert(db, "report_change", "", derived.changes)?;
+    execute_each(db, mark, take(|it| &mut it.recounted))?;
+
+    insert(db, "report_change", "", take(|it| &mut it.changes))?;
     let mark =
         "UPDATE report_change SET is_unconfirmed = 1 WHERE store = $1 AND substr(stamp, 13) = $2";
-    execute_each(db, mark, derived.unconfirmed)?;
+    execute_each(db, mark, take(|it| &mut it.unconfirmed))?;
+
     let ended = "ON CONFLICT (store, lane, subject, from_ms) DO UPDATE
                  SET until_ms = excluded.until_ms, last_day = excluded.last_day";
-    insert(db, "report_outage", ended, derived.outages)
+    insert(db, "report_outage", ended, take(|it| &mut it.outages))?;
+
+    // Other writers wait for the sums that all stores share, so those come last.
+    rollup::save(db, rollups)
 }
 
 /// Returns how much of each journal the reports include. A journal that is absent starts at entry 1.
 pub fn cursors(db: &dyn ReportDb, store: StoreId) -> Result<BTreeMap<LaneId, ReportCursor>> {
-    let select = "SELECT lane, next_seq, hash, at_ms FROM report_journal WHERE store = $1";
-    query_each(db, select, vec![params![store]]).map(BTreeMap::from_iter)
+    let all = cursors_of_stores(db, &[store])?.into_iter();
+    Ok(all.map(|((_, lane), cursor)| (lane, cursor)).collect())
+}
+
+/// Like [`cursors`], for several stores.
+pub fn cursors_of_stores(
+    db: &dyn ReportDb,
+    stores: &[StoreId],
+) -> Result<BTreeMap<(StoreId, LaneId), ReportCursor>> {
+    let select = "SELECT store, lane, next_seq, hash, at_ms FROM report_journal WHERE store = $1";
+    let keys = stores.iter().map(|store| params![store]);
+
+    let rows = query_each(db, select, keys.collect())?.into_iter();
+    Ok(rows
+        .map(|(store, lane, cursor)| ((store, lane), cursor))
+        .collect())
 }
 
 /// Returns the names of the tables that hold derived rows.

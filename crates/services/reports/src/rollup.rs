@@ -1,5 +1,6 @@
 //! Totals by day, month and year. Rows only ever have amounts added to them, so the order does not matter.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use jiff::civil::Date;
@@ -7,7 +8,7 @@ use model::{BusinessDay, Figures, StoreId};
 use money::Currency;
 
 use crate::db::{Result, add_on_conflict, add_rows, key_text, query_each};
-use crate::value::SqlValue;
+use crate::value::{SqlValue, ToSqlValue};
 use crate::{ReportDb, ReportScope, params};
 
 /// Separates a promotion's id from its name in a key. It is the printable symbol for a unit separator.
@@ -167,74 +168,92 @@ impl Rollup {
         total.add(&more.map(|amount| amount.clamp(-AMOUNT_MAX, AMOUNT_MAX)));
     }
 
-    /// Adds the amounts to the store's totals, and to `sums` for its region and the chain.
-    pub fn save(self, db: &dyn ReportDb, store: StoreId, sums: &mut Sums) -> Result<()> {
-        let mut own = PeriodTotals::default();
-        for ((kind, day), totals) in self.0 {
-            for period in Span::ALL.map(|span| span.period(day.date())) {
-                own.add(kind, period, &totals);
-            }
-        }
-
-        for scope in summed_in(db, store)? {
-            let sum = sums.0.entry(scope).or_default();
-            for ((kind, period), totals) in &own.0 {
-                sum.add(*kind, *period, totals);
-            }
-        }
-
-        let rows = own.rows(&ReportScope::Store(store)).collect();
-        add_rows(db, "report_total", TOTAL_KEY, Measures::NAMES, rows)
-    }
-}
-
-/// The totals of one scope, by kind and period.
-#[derive(Default)]
-struct PeriodTotals(BTreeMap<(Kind, i64), TotalsById>);
-
-impl PeriodTotals {
-    fn add(&mut self, kind: Kind, period: i64, more: &TotalsById) {
-        let totals = self.0.entry((kind, period)).or_default();
-        for (key, more) in more {
-            totals.entry(key.clone()).or_default().add(more);
+    fn merge(&mut self, other: &Rollup) {
+        for (key, more) in &other.0 {
+            add_totals(self.0.entry(*key).or_default(), more);
         }
     }
 
-    fn rows<'a>(&'a self, scope: &'a ReportScope) -> impl Iterator<Item = Vec<SqlValue>> + 'a {
-        self.0.iter().flat_map(move |((kind, period), totals)| {
-            totals.iter().map(move |((id, currency), more)| {
+    /// Appends a row for each total in each period, in the order of their keys.
+    fn push_rows(&self, scope: &ReportScope, rows: &mut Vec<Vec<SqlValue>>) {
+        // Most periods have only one of the days, whose totals then need no copy.
+        let mut periods = BTreeMap::<(Kind, i64), Cow<'_, TotalsById>>::new();
+        for ((kind, day), more) in &self.0 {
+            for span in Span::ALL {
+                periods
+                    .entry((*kind, span.period(day.date())))
+                    .and_modify(|totals| add_totals(totals.to_mut(), more))
+                    .or_insert(Cow::Borrowed(more));
+            }
+        }
+
+        let scope = scope.to_sql_value();
+        for ((kind, period), totals) in periods {
+            for ((id, currency), more) in totals.iter() {
                 let currency = currency.as_ref().map_or("", Currency::code);
-                let mut row = params![scope, *kind as u8, period, id, currency];
-                row.extend(more.values());
-                row
-            })
-        })
+                let key = [
+                    scope.clone(),
+                    (kind as u8).to_sql_value(),
+                    period.to_sql_value(),
+                    id.to_sql_value(),
+                    currency.to_sql_value(),
+                ];
+                rows.push(key.into_iter().chain(more.values()).collect());
+            }
+        }
     }
 }
 
-/// Amounts that have yet to be added to the totals of regions and the chain. Many stores share most of these rows.
-#[derive(Default)]
-pub(crate) struct Sums(BTreeMap<ReportScope, PeriodTotals>);
-
-impl Sums {
-    pub fn save(self, db: &dyn ReportDb) -> Result<()> {
-        let rows = self.0.iter().flat_map(|(scope, totals)| totals.rows(scope));
-        add_rows(db, "report_sum", SUM_KEY, Measures::NAMES, rows.collect())
+fn add_totals(totals: &mut TotalsById, more: &TotalsById) {
+    for (key, more) in more {
+        totals.entry(key.clone()).or_default().add(more);
     }
 }
 
-/// Returns the scopes whose sums include a store. The store's reports must be locked.
-pub(crate) fn summed_in(db: &dyn ReportDb, store: StoreId) -> Result<Vec<ReportScope>> {
+/// Adds amounts to the totals of their stores, and of those stores' regions and the chain. The stores must be locked.
+pub(crate) fn save(db: &dyn ReportDb, rollups: BTreeMap<StoreId, Rollup>) -> Result<()> {
+    let mut rows = Vec::new();
+    for (store, rollup) in &rollups {
+        rollup.push_rows(&ReportScope::Store(*store), &mut rows);
+    }
+    add_rows(db, "report_total", TOTAL_KEY, Measures::NAMES, rows)?;
+
+    let mut regions = BTreeMap::<ReportScope, Rollup>::new();
+    for (store, region) in regions_of(db, rollups.keys().copied())? {
+        let sum = regions.entry(ReportScope::Region(region)).or_default();
+        sum.merge(&rollups[&store]);
+    }
+
+    let mut chain = Rollup::default();
+    regions.values().for_each(|region| chain.merge(region));
+    regions.insert(ReportScope::Chain, chain);
+
+    let mut rows = Vec::new();
+    for (scope, sum) in &regions {
+        sum.push_rows(scope, &mut rows);
+    }
+    add_rows(db, "report_sum", SUM_KEY, Measures::NAMES, rows)
+}
+
+/// Returns the region of each store, if the database has sums.
+fn regions_of(
+    db: &dyn ReportDb,
+    stores: impl IntoIterator<Item = StoreId>,
+) -> Result<Vec<(StoreId, String)>> {
     if !db.has_sums() {
         return Ok(Vec::new());
     }
 
-    let select = "SELECT region FROM store WHERE store = $1";
-    let regions = query_each(db, select, vec![params![store]])?.into_iter();
-    Ok(regions
-        .map(ReportScope::Region)
-        .chain([ReportScope::Chain])
-        .collect())
+    let keys = stores.into_iter().map(|store| params![store]);
+    let select = "SELECT store, region FROM store WHERE store = $1";
+    query_each(db, select, keys.collect())
+}
+
+/// Returns the scopes whose sums include a store. The store's reports must be locked.
+pub(crate) fn summed_in(db: &dyn ReportDb, store: StoreId) -> Result<Vec<ReportScope>> {
+    let regions = regions_of(db, [store])?.into_iter();
+    let scopes = regions.flat_map(|(_, name)| [ReportScope::Region(name), ReportScope::Chain]);
+    Ok(scopes.collect())
 }
 
 /// Adds all of a store's totals to those of a region or the chain if `sign` is 1, and subtracts them if it is -1.
