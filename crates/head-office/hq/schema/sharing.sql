@@ -1,6 +1,7 @@
 -- Receipts, balances and coupons that stores share, the witness, and signals.
 
--- distributed by store
+-- Every process reads this whole table many times a second, and every long poll reads the next one.
+-- local
 CREATE TABLE signal (
     -- A store id, or an asterisk for every store.
     store BYTEA NOT NULL,
@@ -8,7 +9,7 @@ CREATE TABLE signal (
     PRIMARY KEY (store)
 );
 
--- distributed by store
+-- local
 CREATE TABLE topic_version (
     -- A store id, or an asterisk for every store.
     store BYTEA NOT NULL,
@@ -114,7 +115,8 @@ CREATE TABLE merged_customer (
 );
 CREATE INDEX merged_customer_by_family ON merged_customer (store, family);
 
--- distributed by balance
+-- It is searched by balance, and every long poll searches it by sender and by receiver.
+-- local
 CREATE TABLE transfer (
     balance TEXT NOT NULL,
     receiver BYTEA NOT NULL,

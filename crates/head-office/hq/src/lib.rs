@@ -87,6 +87,6 @@ pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};
 pub use signals::{RaisedSignals, SeenSignals, hold_poll};
 pub use stock::{AllocationRequest, PurchaseOrderRequest, RequestedOrderLine, SummedStock};
 pub use store_records::AddedRecord;
-pub use tables::{SchemaTable, citus_statements, schema_tables};
+pub use tables::{Placement, SchemaTable, citus_statements, schema_tables};
 
 pub type Result<T, E = HqError> = std::result::Result<T, E>;

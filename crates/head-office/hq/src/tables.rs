@@ -8,8 +8,28 @@ pub struct SchemaTable {
     pub name: &'static str,
     pub columns: Vec<&'static str>,
     pub primary_key: Vec<&'static str>,
-    /// The column by which Citus distributes the table, or `None` for a reference table.
-    pub distributed_by: Option<&'static str>,
+    pub placement: Placement,
+}
+
+/// Where Citus keeps a table's rows, as the comment before the table says.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Placement {
+    /// They are distributed by this column.
+    Distributed(&'static str),
+    /// Every node has all of them.
+    Reference,
+    /// They stay on the coordinator.
+    Local,
+}
+
+impl Placement {
+    fn parse(comment: &'static str) -> Placement {
+        match comment.strip_prefix("-- distributed by ") {
+            Some(column) => Placement::Distributed(first_word(column)),
+            None if comment == "-- local" => Placement::Local,
+            None => Placement::Reference,
+        }
+    }
 }
 
 /// Returns every table except `migration`. The schema must have one column on each line.
@@ -23,7 +43,7 @@ pub fn schema_tables() -> Vec<SchemaTable> {
                 name: first_word(rest),
                 columns: Vec::new(),
                 primary_key: Vec::new(),
-                distributed_by: previous.strip_prefix("-- distributed by ").map(first_word),
+                placement: Placement::parse(previous),
             };
             for line in lines.by_ref().take_while(|line| !line.starts_with(')')) {
                 table.add_definition(line);
@@ -58,11 +78,14 @@ fn first_word(text: &str) -> &str {
 
 /// Returns the SQL that distributes the schema across a Citus cluster.
 pub fn citus_statements() -> String {
-    let statements = schema_tables().into_iter().map(|table| {
+    let statements = schema_tables().into_iter().filter_map(|table| {
         let name = table.name;
-        match table.distributed_by {
-            Some(column) => format!("SELECT create_distributed_table('{name}', '{column}');"),
-            None => format!("SELECT create_reference_table('{name}');"),
+        match table.placement {
+            Placement::Distributed(column) => Some(format!(
+                "SELECT create_distributed_table('{name}', '{column}');"
+            )),
+            Placement::Reference => Some(format!("SELECT create_reference_table('{name}');")),
+            Placement::Local => None,
         }
     });
     Vec::from_iter(statements).join("\n")

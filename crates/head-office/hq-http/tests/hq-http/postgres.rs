@@ -135,10 +135,14 @@ fn the_parsed_schema_matches_the_database() {
     );
     // Citus can enforce uniqueness only within one value of the distribution column.
     for table in schema_tables() {
-        let Some(column) = table.distributed_by else {
-            let declaration = format!("-- reference\nCREATE TABLE {} ", table.name);
-            assert!(MIGRATIONS.concat().contains(&declaration), "{table:?}");
-            continue;
+        let column = match table.placement {
+            hq::Placement::Distributed(column) => column,
+            hq::Placement::Local => continue,
+            hq::Placement::Reference => {
+                let declaration = format!("-- reference\nCREATE TABLE {} ", table.name);
+                assert!(MIGRATIONS.concat().contains(&declaration), "{table:?}");
+                continue;
+            }
         };
         let on_table = format!(".{} USING btree (", table.name);
         for index in &unique_indexes {
