@@ -9,6 +9,7 @@ use model::{
 };
 
 use crate::log::apply::Rules;
+use crate::sales::takeovers::Cause;
 use crate::state::store::encode;
 use crate::{Entry, ExceptionKind, ExceptionRecord, Result, Settlement, StoreView, Subject, Table};
 
@@ -200,7 +201,12 @@ impl Rules<'_> {
                 payment,
                 outcome,
                 at,
-            } => self.settle_offline_card(entry, payment, outcome, *at),
+            } => {
+                self.settle_offline_card(entry, payment, outcome, *at)?;
+
+                let by = entry.id();
+                self.reassess_contests(Cause { by, at: *at })
+            }
             CardEvent::CardWrittenOff { write_off, .. } => self.add_due_write_off(write_off, -1),
             CardEvent::GiftCardReclaimed { number, amount, .. } => {
                 self.record_reclaim(number, amount.minor())

@@ -29,6 +29,8 @@ pub(crate) struct Contest {
     pub paybacks: Vec<Payback>,
     /// The last difference that was reported, and the number of its exception.
     pub reported: Option<(Difference, u64)>,
+    /// The overpayment in the last report that a manager has settled, and has therefore presumably paid back.
+    pub paid_by_hand_minor: i64,
 }
 
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -77,6 +79,8 @@ pub(crate) struct Charge {
     /// The part of the charge that pays for the sale.
     pub minor: i64,
     pub card: CardPayment,
+    /// Whether this is an offline payment that the acquirer has refused. Its loss has an exception of its own.
+    pub is_declined: bool,
     /// The exception that has ordered its reversal.
     pub stray: Option<u64>,
 }
@@ -224,6 +228,7 @@ impl Contest {
                     lane,
                     minor: tender.amount().minor(),
                     card: card.clone(),
+                    is_declined: false,
                     stray: None,
                 });
             }
@@ -262,7 +267,7 @@ impl Contest {
     }
 
     fn has_kept(&self, card: &CardPayment) -> bool {
-        let mut charges = self.charges.iter();
+        let mut charges = self.charges.iter().filter(|it| !it.is_declined);
         charges.any(|it| {
             it.card.approval.transaction == card.approval.transaction && !self.is_paid_back(it)
         })
@@ -378,7 +383,11 @@ impl Contest {
 
         for charge in self.charges.iter().filter(|it| !self.is_paid_back(it)) {
             let place = Place::Terminal(charge.card.terminal.clone());
-            received.add(place, charge.minor);
+            if charge.is_declined {
+                received.add(place, self.counted_minor(charge));
+            } else {
+                received.add(place, charge.minor);
+            }
         }
 
         for (tender, outcome) in self.refunds() {
@@ -526,9 +535,15 @@ impl Contest {
         })
     }
 
+    /// Returns what the store still owes the customer.
+    pub fn owed_minor(&self, difference: &Difference) -> i64 {
+        let overpaid_minor = difference.overpaid_minor;
+        overpaid_minor.saturating_sub(self.paid_by_hand_minor)
+    }
+
     /// Returns the position of a charge that nothing counts, and whose reversal leaves the sale paid for.
     pub fn stray_charge(&self) -> Option<usize> {
-        let overpaid_minor = self.difference()?.overpaid_minor;
+        let overpaid_minor = self.owed_minor(&self.difference()?);
 
         // A lane that has not given up its copy may have completed it, and that receipt would stand.
         let is_unheard_of =
@@ -538,7 +553,7 @@ impl Contest {
         }
 
         self.charges.iter().position(|it| {
-            !self.is_paid_back(it) && self.counted_minor(it) == 0 && it.minor <= overpaid_minor
+            self.has_kept(&it.card) && self.counted_minor(it) == 0 && it.minor <= overpaid_minor
         })
     }
 }

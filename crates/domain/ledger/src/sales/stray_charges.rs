@@ -45,14 +45,6 @@ impl StoreView<'_> {
 impl Rules<'_> {
     /// Raises an exception for each charge that should be reversed.
     pub(crate) fn order_reversals(&mut self, contest: &mut Contest, cause: Cause) -> Result<()> {
-        // A manager who has settled an overpayment has paid it back.
-        if let Some((reported, number)) = &contest.reported
-            && reported.overpaid_minor > 0
-            && !self.view().is_exception_open(*number)?
-        {
-            return Ok(());
-        }
-
         while let Some(position) = contest.stray_charge() {
             let charge = &mut contest.charges[position];
             let approval = &charge.card.approval;
@@ -100,7 +92,7 @@ impl Rules<'_> {
         Ok(())
     }
 
-    /// Adds a response to the exception of the stray charge that it is about. Returns `false` if there is none.
+    /// Adds a refused reversal to the exception of its stray charge. Returns `false` if the request is not about one.
     pub fn report_stray_reversal(
         &mut self,
         request: &CardRequest,
@@ -112,14 +104,8 @@ impl Rules<'_> {
             return Ok(false);
         };
 
-        match response {
-            CardResponse::Unknown { .. } => {}
-            CardResponse::Declined { reason, .. } => {
-                self.add_to_exception(number, exception::NotReversed { reason }.note())?
-            }
-            CardResponse::Approved { .. } => {
-                self.add_to_exception(number, exception::CARD_DONE.note())?
-            }
+        if let CardResponse::Declined { reason, .. } = response {
+            self.add_to_exception(number, exception::NotReversed { reason }.note())?;
         }
         Ok(true)
     }

@@ -232,7 +232,7 @@ impl Rules<'_> {
         self.assess_contest(request.cart, contest, Cause { by, at })
     }
 
-    /// Assesses the unsettled sales again, because a return, a void or a manager's decision may have changed what is due.
+    /// Assesses the unsettled sales again, because a return, a void, a decline or a manager's decision may have changed what is due.
     pub fn reassess_contests(&mut self, cause: Cause) -> Result<()> {
         for cart in self.view().unsettled_contests()? {
             self.assess_contest(cart, self.view().contest(cart)?, cause)?;
@@ -247,6 +247,7 @@ impl Rules<'_> {
         }
 
         if self.view().can_assess(cart, &contest)? {
+            self.view().refresh_contest(&mut contest)?;
             self.track_duplicates(cart, &mut contest, cause)?;
             self.withdraw_strays(&mut contest, cause.at)?;
 
@@ -256,7 +257,7 @@ impl Rules<'_> {
                 self.order_reversals(&mut contest, cause)?;
                 difference = contest.difference();
             }
-            let difference = difference.filter(|it| *it != Difference::default());
+            difference.take_if(|it| *it == Difference::default() && contest.owed_minor(it) == 0);
             self.report_difference(cart, &mut contest, difference, cause)?;
 
             self.list_if_unsettled(cart, &contest)?;
@@ -331,6 +332,22 @@ impl StoreView<'_> {
             Some(FinishedRecord::Voided) | None => false,
         };
         Ok(!contest.takeovers.is_empty() && !is_unread)
+    }
+
+    /// Adds the facts that are recorded elsewhere: the acquirer's declines, and a manager's settlement.
+    fn refresh_contest(&self, contest: &mut Contest) -> Result<()> {
+        for charge in &mut contest.charges {
+            let offline = self.offline_card(&charge.card.reference)?;
+            charge.is_declined =
+                charge.card.approval.offline && offline.is_some_and(|it| it.is_declined());
+        }
+
+        if let Some((reported, number)) = &contest.reported
+            && !self.is_exception_open(*number)?
+        {
+            contest.paid_by_hand_minor = reported.overpaid_minor;
+        }
+        Ok(())
     }
 
     /// Returns what an event says about a request to pay a card back, unless a tender says it too.
@@ -446,16 +463,48 @@ fn difference_note(contest: &Contest, difference: &Difference, currency: Currenc
         let receipt = &completion.id;
         notes.push(exception::SaleOnReceipt { receipt }.note());
     }
+
+    let amount = money(contest.paid_by_hand_minor);
+    notes.extend(match contest.paid_by_hand_minor {
+        0 => None,
+        1.. => Some(exception::PaidByHand { amount }.note()),
+        _ => Some(exception::CollectedByHand { amount }.note()),
+    });
     if difference.is_also_voided {
-        notes.push(exception::ALSO_VOIDED.note());
+        notes.push(if contest.paid_by_hand_minor > 0 {
+            exception::ALSO_PAID_BACK.note()
+        } else {
+            exception::ALSO_VOIDED.note()
+        });
     }
 
-    let amount = money(difference.overpaid_minor);
-    notes.push(match difference.overpaid_minor {
+    let owed_minor = contest.owed_minor(difference);
+    let amount = money(owed_minor);
+    notes.push(match owed_minor {
         0 => exception::PAID_RIGHT.note(),
         1.. => exception::PaidTooMuch { amount }.note(),
         _ => exception::PaidTooLittle { amount }.note(),
     });
+
+    if difference.unanswered_minor != 0 {
+        let amount = money(difference.unanswered_minor);
+        notes.push(exception::RefundUnanswered { amount }.note());
+    }
+
+    // The store does not know where a correction by hand has moved the money.
+    if contest.paid_by_hand_minor == 0 {
+        notes.extend(place_notes(difference, currency));
+    }
+
+    let mut notes = notes.into_iter();
+    let first = notes.next().expect("several notes were added");
+    notes.fold(first, Note::followed_by)
+}
+
+/// Says where the money differs from the receipts, and how to correct that.
+fn place_notes(difference: &Difference, currency: Currency) -> Vec<Note> {
+    let money = |minor: i64| Money::from_minor(minor.saturating_abs(), currency);
+    let mut notes = Vec::new();
 
     for (place, minor) in &difference.uncounted {
         let amount = money(*minor);
@@ -473,11 +522,6 @@ fn difference_note(contest: &Contest, difference: &Difference, currency: Currenc
         });
     }
 
-    if difference.unanswered_minor != 0 {
-        let amount = money(difference.unanswered_minor);
-        notes.push(exception::RefundUnanswered { amount }.note());
-    }
-
     let uncounted = difference.uncounted.iter().map(|(_, minor)| *minor);
     if difference.overpaid_minor != uncounted.fold(0, i64::saturating_add) {
         notes.push(exception::COUNTED_TWICE.note());
@@ -486,7 +530,5 @@ fn difference_note(contest: &Contest, difference: &Difference, currency: Currenc
     }
 
     notes.push(exception::LATER_CORRECTIONS.note());
-    let mut notes = notes.into_iter();
-    let first = notes.next().expect("several notes were added");
-    notes.fold(first, Note::followed_by)
+    notes
 }

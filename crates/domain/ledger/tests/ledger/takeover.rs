@@ -932,3 +932,63 @@ fn a_deferred_refund_that_nobody_makes_is_left_to_a_manager() {
         assert!(messages(&sale.0).contains("The store owes the customer 5.00"));
     }
 }
+
+#[test]
+fn what_a_manager_has_paid_back_is_not_paid_again() {
+    // (what lane `a` has done meanwhile, the new exception)
+    let cases = [
+        ("a gives up:x", None),
+        ("a finishes:x", Some("The customer owes the store 5.00")),
+        (
+            "a reverses:x / a voids",
+            Some("The customer owes the store 5.00"),
+        ),
+    ];
+    for (steps, said) in cases {
+        let mut sale =
+            Sale::from_steps("a resumes / b takes:? / b leaves it / b voids / b hears late of:x");
+        let number = open_exceptions(&sale.store)[0].number;
+        assert!(messages(&sale).contains("The store owes the customer 5.00"));
+
+        sale.store.settle('c', number);
+        steps.split(" / ").for_each(|step| sale.step(step));
+
+        let text = messages(&sale);
+        let is_right = said.map_or(text.is_empty(), |said| {
+            text.contains(said) && text.contains("has paid 5.00 back")
+        });
+        assert!(is_right, "{steps}: {text}");
+        assert!(!text.contains("void or return"), "{steps}: {text}");
+        assert_eq!(sale.store.view().next_stray_charge(lane('b')), Ok(None));
+    }
+}
+
+#[test]
+fn the_receipt_with_a_declined_payment_is_the_one_that_is_voided() {
+    let steps = ["a finishes:r", "b takes", "b finishes:x"];
+    let offline = Receipt {
+        id: "1-1".into(),
+        ..paid_receipt(cart(0, "").id, "r")
+    };
+    let payment = offline.offline_card_payments().next().unwrap();
+
+    for declined_at in 0..=steps.len() {
+        let mut sale = Sale::new();
+        for at in 0..=steps.len() {
+            if at == declined_at {
+                sale.write(
+                    2,
+                    crate::offline::settled(&payment, crate::offline::declined()),
+                );
+            }
+            steps.get(at).into_iter().for_each(|step| sale.step(step));
+        }
+
+        let pending = sale.store.view().pending_duplicates(lane('b')).unwrap();
+        let duplicate = pending.into_values().next().unwrap();
+        assert_eq!(
+            (duplicate.receipt.as_str(), &duplicate.unpaid[..]),
+            ("1-1", &[1][..])
+        );
+    }
+}
