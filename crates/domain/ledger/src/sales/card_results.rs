@@ -207,6 +207,9 @@ impl Rules<'_> {
                 record.refunded_minor = refunded_minor;
                 self.put_offline_card(&record)?;
 
+                if record.is_declined() && !receipt.voids_duplicate() {
+                    self.report_unpaid_return(entry, receipt, reference, card.approval.amount)?;
+                }
                 if record.unrefunded_minor() == 0 && record.sent_back_note().is_none() {
                     let settlement =
                         Settlement::by_rule(receipt.priced_at, "the payment was refunded");
@@ -223,6 +226,29 @@ impl Rules<'_> {
             self.report_excess_exposure(entry)?;
         }
         Ok(())
+    }
+
+    /// Reports a return that has paid nothing out because its payment was declined, if a manager has settled that loss. The
+    /// customer may have paid in another way.
+    fn report_unpaid_return(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        reference: &str,
+        amount: Money,
+    ) -> Result<()> {
+        let subject = Subject::of(reference);
+        let was_settled = self.view().exception_list()?.into_iter().any(|it| {
+            let is_by_manager = it.settled.is_some_and(|it| it.by != Settlement::BY_RULE);
+            it.kind == ExceptionKind::CardUnpaid && it.subject == subject && is_by_manager
+        });
+        if !was_settled {
+            return Ok(());
+        }
+
+        let receipt = &receipt.id;
+        let message = exception::ReturnedAfterDecline { receipt, amount }.note();
+        self.raise_for_entry(ExceptionKind::CardUnpaid, entry, message)
     }
 
     /// Records that a terminal has approved a refund of `source`, if that is an offline payment. The refund may have been on

@@ -320,3 +320,26 @@ fn a_refund_that_went_through_before_a_decline_is_reported_in_any_order() {
         assert!(message.contains("refunded 1.98"), "{order:?}: {message}");
     }
 }
+
+#[test]
+fn a_return_after_a_decline_is_reported_if_the_customer_may_have_paid_since() {
+    for is_settled in [false, true] {
+        let (mut store, mut a, mut b) = two_lanes();
+        let receipt = offline_receipt();
+        let payment = receipt.offline_card_payments().next().unwrap();
+
+        store.ingest_receipt(&mut a, receipt);
+        store.ingest_event(&mut a, settled(&payment, declined()));
+        if is_settled {
+            store.settle('a', 1);
+        }
+        store.ingest_receipt(&mut b, refund_of(&payment, 198));
+
+        let open = open_exceptions(&store);
+        assert_eq!(open.len(), usize::from(is_settled));
+        assert!(
+            open.iter()
+                .all(|it| it.message.to_string().contains("pay them 1.98"))
+        );
+    }
+}

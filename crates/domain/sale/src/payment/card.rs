@@ -110,17 +110,28 @@ impl Decider<'_> {
     pub fn send_request(&self, mut events: Vec<Event>, request: Box<CardRequest>) -> Decision {
         let source = request.operation.source();
         if source.is_some_and(|source| self.ctx.live.recorded().is_charge_declined(source)) {
-            return self.count_as_paid_back(events, &request);
+            let notice = i18n::terminal::NOTHING_PAID_BACK.localize(self.settings().language);
+            return self.count_as_paid_back(events, &request, Some(notice));
         }
 
         events.push(Event::Card(CardEvent::CardRequested { request }));
         Ok(events)
     }
 
-    /// Adds the effects of a refund or reversal to `events`, without the terminal's approval.
-    fn count_as_paid_back(&self, mut events: Vec<Event>, request: &CardRequest) -> Decision {
+    /// Adds the effects of a refund or reversal to `events`, without the terminal's approval. `notice` is printed in place
+    /// of the customer's slip.
+    fn count_as_paid_back(
+        &self,
+        mut events: Vec<Event>,
+        request: &CardRequest,
+        notice: Option<&str>,
+    ) -> Decision {
         if let Some(original) = request.operation.original() {
-            let assumed = CardApproval::new(request.operation.total(), original.clone());
+            let sentences = notice.into_iter().flat_map(|it| it.split_inclusive(". "));
+            let assumed = CardApproval {
+                customer_slip: sentences.map(|it| it.trim().to_owned()).collect(),
+                ..CardApproval::new(request.operation.total(), original.clone())
+            };
             let after = crate::register::register_after(self.register, &events);
             events.extend(on_approved(&after, request, assumed, self.ctx)?);
         }
@@ -259,7 +270,7 @@ impl Decider<'_> {
             at: self.now,
         })];
 
-        self.count_as_paid_back(events, &open.request)
+        self.count_as_paid_back(events, &open.request, None)
     }
 }
 
