@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::Barrier;
 
-use hq::sql::{SqlConnection, Tx, TxMode, params};
+use hq::sql::{DISTINCT_KEYS, SqlConnection, Tx, TxMode, params};
 use hq::{HqError, MIGRATIONS, migrate, schema_tables};
 use hq_postgres::{PostgresAddress, PostgresConnection};
 use testkit::postgres::{ENGINE_VARIABLE, PostgresCluster, is_installed};
@@ -267,4 +267,66 @@ fn required_tls_never_falls_back_to_plain_text() {
     let url = cluster.database("tls") + "&sslmode=verify-full";
     let error = hq_postgres::connect(&url).err().unwrap();
     assert_contains(error, "does not support TLS");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
+fn a_statement_for_many_lists_has_the_effect_of_one_execution_for_each() {
+    let Some(url) = migrated("bulk") else {
+        return;
+    };
+
+    let list = |key: i64| {
+        let text = (key % 3 != 0).then(|| format!("$2 '{key}"));
+        params![key, text, vec![key as u8], None::<i64>]
+    };
+    let lists = |keys: &[i64]| Vec::from_iter(keys.iter().copied().map(list));
+    let insert = "INSERT INTO bulk AS t VALUES ($1, $2, $3, $4)";
+    let count = "ON CONFLICT (key) DO UPDATE SET times = coalesce(t.times, 0) + 1";
+
+    // (statement, the keys of its lists)
+    let cases: [(String, &[i64]); 7] = [
+        (insert.to_owned(), &[5, 3, 4]),
+        (format!("{insert} ON CONFLICT DO NOTHING"), &[1, 1, 5, 6]),
+        (format!("{insert} {count}"), &[7, 7, 7, 3]),
+        (format!("{insert} {DISTINCT_KEYS} {count}"), &[9, 7, 12]),
+        (
+            format!("{insert} ON CONFLICT DO NOTHING RETURNING key, text"),
+            &[20, 4, 11],
+        ),
+        (
+            "SELECT *, key FROM bulk WHERE key < $1 AND bytes <> $3 AND (text <> $2 OR $2 IS NULL)
+             AND key <> coalesce($4, 0) ORDER BY key DESC LIMIT 2 OFFSET $1 / 10"
+                .to_owned(),
+            &[12, 4, 0, 12, 7],
+        ),
+        (
+            "SELECT * FROM bulk WHERE key = $1 AND bytes = $3 AND coalesce($2, '') <> 'x'
+             AND key <> coalesce($4, 0) FOR UPDATE"
+                .to_owned(),
+            &[20, 1, 2, 7, 3, 1],
+        ),
+    ];
+
+    let [together, apart] = [usize::MAX, 1].map(|size| {
+        write(&connect(&url), |tx| {
+            let connection = tx.connection();
+            connection.execute_script(
+                "DROP TABLE IF EXISTS bulk;
+                 CREATE TABLE bulk (key BIGINT PRIMARY KEY, text TEXT, bytes BYTEA, times BIGINT)",
+            )?;
+
+            let mut rows = Vec::new();
+            for (sql, keys) in &cases {
+                for chunk in lists(keys).chunks(size) {
+                    rows.extend(connection.query_each(sql, chunk)?);
+                }
+                rows.extend(
+                    connection.query_each("SELECT * FROM bulk ORDER BY key", &[params![]])?,
+                );
+            }
+            Ok(rows)
+        })
+    });
+    assert_eq!(together.unwrap(), apart.unwrap());
 }
