@@ -5,6 +5,8 @@
 //! count each copy. The store instead keeps the difference between what was lost and what was written off, and the
 //! leader posts that difference. If two leaders both post it, the next one reverses the surplus.
 
+use std::collections::BTreeMap;
+
 use catalog::Reference;
 use i18n::{Note, exception};
 use model::{
@@ -165,6 +167,15 @@ impl StoreView<'_> {
         self.values_from(Table::OfflineCard, &from, limit)
     }
 
+    /// Returns the number of the open exception about the result of the payment with this merchant reference.
+    pub(crate) fn open_unpaid_exception(&self, reference: &str) -> Result<Option<u64>> {
+        let subject = Subject::of(reference);
+        let open = self.exception_list()?.into_iter().find(|it| {
+            it.kind == ExceptionKind::CardUnpaid && it.subject == subject && it.settled.is_none()
+        });
+        Ok(open.map(|it| it.number))
+    }
+
     /// Returns the postings that the results of offline payments still need.
     pub fn due_write_offs(&self) -> Result<Vec<CardWriteOff>> {
         self.list_rows(Table::DueWriteOff)
@@ -174,6 +185,7 @@ impl StoreView<'_> {
 impl Rules<'_> {
     /// Records a receipt's offline payments, and its refunds to cards.
     pub fn track_offline_cards(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+        self.protect_loads(receipt)?;
         self.check_offline_limit(entry, receipt)?;
         for payment in receipt.offline_card_payments() {
             let record = self.open_offline_card(&payment)?;
@@ -270,13 +282,8 @@ impl Rules<'_> {
         };
 
         let reference = &record.payment.card.reference;
-        let subject = Subject::of(reference);
-        let mut exceptions = self.view().exception_list()?.into_iter();
-        let open = exceptions.find(|it| {
-            it.kind == ExceptionKind::CardUnpaid && it.subject == subject && it.settled.is_none()
-        });
-        match open {
-            Some(raised) => self.add_to_exception(raised.number, warning),
+        match self.view().open_unpaid_exception(reference)? {
+            Some(raised) => self.add_to_exception(raised, warning),
             None => self.raise_conflict(ExceptionKind::CardUnpaid, reference, entry.id(), message),
         }
     }
@@ -445,11 +452,15 @@ impl Rules<'_> {
         let lost = record.lost_minor() - before.as_ref().map_or(0, |before| before.lost_minor());
         self.add_due_write_off(&record.payment.write_off(lost, was_pending - exposed), 1)?;
 
+        let mut changes = BTreeMap::<&BearerCode, i64>::new();
         for (number, minor) in before.iter().flat_map(OfflineCardRecord::claims) {
-            self.claim_gift_card(number, -minor, record.payment.at.unix_ms)?;
+            *changes.entry(number).or_default() -= minor;
         }
         for (number, minor) in record.claims() {
-            self.claim_gift_card(number, minor, record.payment.at.unix_ms)?;
+            *changes.entry(number).or_default() += minor;
+        }
+        for (number, minor) in changes {
+            self.claim_gift_card(number, minor, &record.payment)?;
         }
 
         if exposed < was_exposed {

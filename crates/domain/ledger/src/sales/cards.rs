@@ -209,7 +209,7 @@ impl Rules<'_> {
             }
             CardEvent::CardWrittenOff { write_off, .. } => self.add_due_write_off(write_off, -1),
             CardEvent::GiftCardReclaimed { number, amount, .. } => {
-                self.record_reclaim(number, amount.minor())
+                self.record_reclaim(number, *amount)
             }
             _ => Ok(()),
         }

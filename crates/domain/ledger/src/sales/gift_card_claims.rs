@@ -2,9 +2,12 @@
 //!
 //! The store has a claim on each such card. The leader takes as much as the card holds in this store, and takes more if
 //! value returns to it, from another store or by a refund. A card's balance never goes below zero for this, so the part
-//! that was spent in time remains a loss.
+//! that was spent in time remains a loss. Whoever loads the card afterward owes nothing, so a load limits the claim to what
+//! the card held before.
 
-use model::{Account, BearerCode, LimitedResource};
+use i18n::exception;
+use model::{Account, BearerCode, LimitedResource, OfflineCardPayment, Receipt};
+use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
@@ -16,10 +19,21 @@ const CLAIMS_KEY: &[u8] = b"gift-card-claims";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GiftCardClaim {
     pub number: BearerCode,
-    pub claimed_minor: i64,
+    /// What the declined payments have loaded.
+    loaded_minor: i64,
+    /// The most that can be taken, once the card has been loaded again.
+    limit_minor: Option<i64>,
     pub taken_minor: i64,
     /// The Unix millisecond of the latest payment that the claim is for.
     pub paid_ms: u64,
+    /// The merchant reference of that payment.
+    reference: String,
+}
+
+impl GiftCardClaim {
+    pub fn claimed_minor(&self) -> i64 {
+        self.loaded_minor.min(self.limit_minor.unwrap_or(i64::MAX))
+    }
 }
 
 impl StoreView<'_> {
@@ -40,11 +54,14 @@ impl StoreView<'_> {
             let escrow = self.escrow(&LimitedResource::GiftCard(claim.number.clone()))?;
             let target = unspent
                 .saturating_sub(escrow.held_units())
-                .min(claim.claimed_minor)
+                .min(claim.claimed_minor())
                 .max(0);
 
             if target != claim.taken_minor {
-                due.push((claim.number, target.saturating_sub(claim.taken_minor)));
+                due.push((
+                    claim.number.clone(),
+                    target.saturating_sub(claim.taken_minor),
+                ));
             }
         }
         Ok(due)
@@ -52,24 +69,80 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
-    /// Adds to the amount that is claimed from a gift card for a payment at `paid_ms`.
+    /// Adds to the amount that is claimed from a gift card for `payment`.
     pub(crate) fn claim_gift_card(
         &mut self,
         number: &BearerCode,
         minor: i64,
-        paid_ms: u64,
+        payment: &OfflineCardPayment,
     ) -> Result<()> {
         self.change_claim(number, |claim| {
-            accumulate(&mut claim.claimed_minor, minor);
-            claim.paid_ms = claim.paid_ms.max(paid_ms);
+            accumulate(&mut claim.loaded_minor, minor);
+            if let Some(limit) = &mut claim.limit_minor {
+                accumulate(limit, minor.max(0));
+            }
+
+            if payment.at.unix_ms >= claim.paid_ms {
+                claim.paid_ms = payment.at.unix_ms;
+                claim.reference.clone_from(&payment.card.reference);
+            }
         })
     }
 
-    pub(crate) fn record_reclaim(&mut self, number: &BearerCode, minor: i64) -> Result<()> {
-        if minor > 0 {
+    /// Keeps the existing claims from taking what a receipt has loaded. The receipt must have been posted.
+    pub(crate) fn protect_loads(&mut self, receipt: &Receipt) -> Result<()> {
+        let lines = receipt
+            .lines
+            .iter()
+            .filter(|it| it.detail.returned.is_none());
+        let loaded = Vec::from_iter(lines.filter_map(|it| it.detail.gift_card.as_ref()));
+        if loaded.is_empty() {
+            return Ok(());
+        }
+
+        let postings = receipt.postings();
+        for claim in self.view().gift_card_claims()? {
+            if !loaded.contains(&&claim.number) {
+                continue;
+            }
+
+            let account = Account::GiftCard(claim.number.clone());
+            let credits = postings.iter().flat_map(model::Posting::debits);
+            let credits = credits.filter(|(of, debit)| **of == account && *debit < 0);
+
+            let balance = self.view().balance(&account)?;
+            let before = credits.fold(balance, |sum, (_, debit)| sum.saturating_add(debit));
+            let unspent = before.max(0).saturating_add(claim.taken_minor);
+
+            let limit = Some(unspent.min(claim.claimed_minor()));
+            self.change_claim(&claim.number, |claim| claim.limit_minor = limit)?;
+        }
+        Ok(())
+    }
+
+    /// Records that `amount` was taken from a gift card, or given back if it is negative, and tells the manager.
+    pub(crate) fn record_reclaim(&mut self, number: &BearerCode, amount: Money) -> Result<()> {
+        if amount.minor() > 0 {
             self.mark_shrunk(&LimitedResource::GiftCard(number.clone()))?;
         }
-        self.change_claim(number, |claim| accumulate(&mut claim.taken_minor, minor))
+
+        let mut claims = self.view().gift_card_claims()?.into_iter();
+        if let Some(claim) = claims.find(|claim| claim.number == *number)
+            && let Some(raised) = self.view().open_unpaid_exception(&claim.reference)?
+        {
+            let digits = number.last_four();
+            let note = if amount.is_negative() {
+                let amount = -amount;
+                exception::GiftCardRestored { amount, digits }.note()
+            } else {
+                exception::GiftCardTaken { amount, digits }.note()
+            };
+            self.add_to_exception(raised, note)?;
+        }
+
+        self.change_claim(number, |claim| {
+            accumulate(&mut claim.taken_minor, amount.minor())
+        })
     }
 
     fn change_claim(
@@ -84,15 +157,17 @@ impl Rules<'_> {
                 at,
                 GiftCardClaim {
                     number: number.clone(),
-                    claimed_minor: 0,
+                    loaded_minor: 0,
+                    limit_minor: None,
                     taken_minor: 0,
                     paid_ms: 0,
+                    reference: String::new(),
                 },
             );
         }
 
         change(&mut claims[at]);
-        claims.retain(|claim| claim.claimed_minor != 0 || claim.taken_minor != 0);
+        claims.retain(|claim| claim.loaded_minor != 0 || claim.taken_minor != 0);
         self.put_or_remove_row(Table::Meta, CLAIMS_KEY, &claims, !claims.is_empty())
     }
 }

@@ -343,3 +343,64 @@ fn a_return_after_a_decline_is_reported_if_the_customer_may_have_paid_since() {
         );
     }
 }
+
+#[test]
+fn a_declined_load_is_taken_back_without_touching_later_loads() {
+    let gift_card = model::gift_card_key(&"60001234".into());
+    let mut bought = offline_receipt();
+    bought.lines[0].detail.gift_card = Some("60001234".into());
+    let mut funds = offline_receipt().payments();
+    funds[0].line = Some(bought.lines[0].number);
+    bought.detail.funding = Some(funds);
+    let payment = bought.offline_card_payments().next().unwrap();
+
+    // `s` spends 1.00, `d` is the decline, `r` takes what is due, `l` loads 5.00 for cash, and `a` is an approval.
+    // (steps, the balance after a last `r`, the end of the open exception)
+    let cases = [
+        ("d", 0, "1.98 has been taken back"),
+        ("sd", 0, "0.98 has been taken back"),
+        ("sdrl", 500, "0.98 has been taken back"),
+        ("sdl", 500, "0.98 has been taken back"),
+        ("sdrlrs", 400, "0.98 has been taken back"),
+        ("sdlsl", 900, "0.98 has been taken back"),
+        ("drla", 698, "1.98 has gone back"),
+        ("sdrla", 598, "0.98 has gone back"),
+    ];
+    for (steps, balance, said) in cases {
+        let (mut store, mut a, _) = two_lanes();
+        store.ingest_receipt(&mut a, bought.clone());
+
+        for (number, step) in (2..).zip(steps.chars().chain(['r'])) {
+            let sale = |minor| receipt(cart_id('a', number), DAY, &[("milk", 1000, minor)]);
+            match step {
+                's' => {
+                    let tender = crate::fixtures::gift_card_tender("60001234", 100);
+                    store.ingest_receipt(&mut a, paid_with(sale(100), tender));
+                }
+                'l' => {
+                    let mut load = sale(500);
+                    load.lines[0].detail.gift_card = Some("60001234".into());
+                    store.ingest_receipt(&mut a, load);
+                }
+                'd' => store.ingest_event(&mut a, settled(&payment, declined())),
+                'a' => store.ingest_event(&mut a, settled(&payment, approved(198))),
+                _ => {
+                    for (number, minor) in store.view().due_reclaims().unwrap() {
+                        let taken = CardEvent::GiftCardReclaimed {
+                            number,
+                            amount: usd(minor),
+                            day: DAY.parse().unwrap(),
+                            at: crate::fixtures::fixed_time(),
+                        };
+                        store.ingest_event(&mut a, Event::Card(taken));
+                    }
+                }
+            }
+        }
+
+        let found = sale::StoreQueries::credit_minor(&store.view(), &gift_card);
+        assert_eq!(found, Some(balance), "{steps}");
+        let message = open_exceptions(&store)[0].message.to_string();
+        assert!(message.contains(said), "{steps}: {message}");
+    }
+}

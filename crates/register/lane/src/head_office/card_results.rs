@@ -186,10 +186,10 @@ async fn recall_claimed_balances(
     let away = core.tentative.view(|store| {
         let mut away = Vec::new();
         for claim in store.gift_card_claims()? {
-            let card = LimitedResource::GiftCard(claim.number);
+            let card = LimitedResource::GiftCard(claim.number.clone());
             let is_recent = core.clock.wall_ms().saturating_sub(claim.paid_ms) < RETRIES_END_MS;
             if is_recent
-                && claim.claimed_minor > claim.taken_minor
+                && claim.claimed_minor() > claim.taken_minor
                 && store.gained_by_transfers(&card)? < 0
             {
                 away.push(card);
