@@ -17,6 +17,8 @@ pub struct HeadOffice {
     pub(crate) queues: Queues,
     pub(crate) verifier: Arc<dyn LaneVerifier>,
     pub(crate) key_cache: Arc<JournalKeyCache>,
+    /// Held while the reports are brought up to date, because a second pass would repeat the work of the first.
+    pub(crate) report_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 /// The connections of one head office process. Each one gets a worker.
@@ -72,6 +74,7 @@ impl HeadOffice {
             queues,
             verifier: Arc::new(Ed25519Verifier),
             key_cache: Arc::default(),
+            report_turn: Arc::default(),
         };
         let spawn = |worker| disk.spawn_worker("hq database", worker);
         Ok(OpenedHq {

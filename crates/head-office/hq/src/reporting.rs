@@ -148,16 +148,24 @@ fn plan(
 impl HeadOffice {
     /// Adds the entries that have been uploaded to the reports, until they have caught up.
     pub async fn project_reports(&self) -> Result<()> {
-        self.project_reports_paced(|| async {}).await
+        self.project_reports_paced(0, || async {}).await
     }
 
     /// Like [`HeadOffice::project_reports`], but waits for `pace` before each step.
+    ///
+    /// `start` is any number, and selects the stores to begin with. Processes that began with the same ones would each
+    /// read and decode every entry, and then wait for the one that writes it.
     pub async fn project_reports_paced<F: Future<Output = ()>>(
         &self,
+        start: usize,
         pace: impl Fn() -> F,
     ) -> Result<()> {
+        let _turn = self.report_turn.lock().await;
         loop {
-            let groups = group_stores(self.report_lag(ReportScope::Chain).await?);
+            let mut groups = group_stores(self.report_lag(ReportScope::Chain).await?);
+            let first = start % groups.len().max(1);
+            groups.rotate_left(first);
+
             let steps = stream::iter(groups)
                 .map(|stores| pace().then(move |()| self.project_group(stores)));
             let outcomes: Vec<_> = steps.buffer_unordered(CONCURRENT_STEPS).collect().await;

@@ -105,9 +105,11 @@ pub(crate) fn routes(routes: &mut Routes) {
         entries,
     );
     routes.every("reports", REPORTS_INTERVAL, |state| async move {
+        // Any start gives the same reports.
+        let start = getrandom::u32().unwrap_or(0) as usize;
         state
             .hq
-            .project_reports_paced(|| state.upload_load.yield_to_uploads())
+            .project_reports_paced(start, || state.upload_load.yield_to_uploads())
             .await
     });
     routes.every("compaction", COMPACTION_INTERVAL, |state| async move {
