@@ -1,4 +1,4 @@
-//! Turns the executions of one statement into a single execution over arrays.
+//! Combines the executions of one statement, usually into a single execution over arrays.
 //!
 //! PostgreSQL spends more time on starting and ending a statement than on a row, and Citus sends each statement to a worker.
 //! The result is that of running the statement for each list of parameters in turn.
@@ -9,11 +9,15 @@ use tokio_postgres::types::Type;
 
 use crate::values::{Argument, Parameter, parameter_types};
 
+/// The most rows in one `VALUES` list. Each length is a statement of its own, so lengths are powers of two.
+const VALUES_ROWS_MAX: usize = 64;
+
 /// The server that runs a statement.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Server {
     Postgres,
-    /// Citus can join a table with an array only if the query concerns one shard.
+    /// Citus can join a table with an array only if the query concerns one shard. An insert from an array would lock every
+    /// shard that it writes to until the commit, so that all writers would take turns.
     Citus,
 }
 
@@ -25,33 +29,49 @@ pub(crate) struct Executions<'a> {
 }
 
 /// Returns as few executions as possible that have the effect of running `sql` for each of `lists`.
-pub(crate) fn plan<'a>(server: Server, sql: &str, lists: &'a [Params]) -> Executions<'a> {
+pub(crate) fn plan<'a>(server: Server, sql: &str, lists: &'a [Params]) -> Vec<Executions<'a>> {
     let combined = match lists {
         [] | [_] => None,
-        _ if sql.trim_start().starts_with("SELECT") => plan_select(server, sql, lists),
-        _ => plan_insert(sql, lists),
+        _ if sql.trim_start().starts_with("SELECT") => {
+            plan_select(server, sql, lists).map(|one| vec![one])
+        }
+        _ => plan_insert(server, sql, lists),
     };
 
-    combined.unwrap_or_else(|| Executions {
-        sql: sql.to_owned(),
-        types: parameter_types(lists),
-        arguments: Vec::from_iter(lists.iter().map(|list| {
-            let values = list.iter().map(Parameter);
-            values.map(Argument::One).collect()
-        })),
+    combined.unwrap_or_else(|| {
+        vec![Executions {
+            sql: sql.to_owned(),
+            types: parameter_types(lists),
+            arguments: lists.chunks(1).map(flatten).collect(),
+        }]
     })
 }
 
-fn plan_insert<'a>(sql: &str, lists: &'a [Params]) -> Option<Executions<'a>> {
+fn flatten(lists: &[Params]) -> Vec<Argument<'_>> {
+    let values = lists.iter().flatten().map(Parameter);
+    values.map(Argument::One).collect()
+}
+
+/// Returns the placeholders of a row with this 0-based position in a `VALUES` list.
+fn placeholders(row: usize, columns: usize) -> String {
+    let numbers = (1..=columns).map(|at| row * columns + at);
+    numbers.map(|number| format!("${number}")).join(", ")
+}
+
+fn plan_insert<'a>(server: Server, sql: &str, lists: &'a [Params]) -> Option<Vec<Executions<'a>>> {
     // One statement cannot update a row twice.
     if sql.contains("DO UPDATE") && !sql.contains(DISTINCT_KEYS) {
         return None;
     }
 
-    let places = (1..=lists[0].len()).map(|at| format!("${at}")).join(", ");
+    let places = placeholders(0, lists[0].len());
     let (head, tail) = sql.split_once(&format!("VALUES ({places})"))?;
     if head.contains('$') || tail.contains('$') || tail.trim_start().starts_with(',') {
         return None;
+    }
+
+    if server == Server::Citus {
+        return Some(plan_values(head, tail, lists));
     }
 
     let arrays = Arrays::new(lists, |_| false)?;
@@ -60,7 +80,36 @@ fn plan_insert<'a>(sql: &str, lists: &'a [Params]) -> Option<Executions<'a>> {
         arrays.substitute(&places),
         arrays.table()
     );
-    Some(arrays.executions(sql, [lists]))
+    Some(vec![arrays.executions(sql, [lists])])
+}
+
+/// Inserts the consecutive rows that have the same first column together. That column usually selects the shard.
+fn plan_values<'a>(head: &str, tail: &str, lists: &'a [Params]) -> Vec<Executions<'a>> {
+    let types = parameter_types(lists);
+    let mut planned = Vec::new();
+
+    for mut rest in lists.chunk_by(|a, b| a.first() == b.first()) {
+        while !rest.is_empty() {
+            let count = 1 << rest.len().min(VALUES_ROWS_MAX).ilog2();
+            let (rows, later) = rest.split_at(count);
+            rest = later;
+
+            let values = (0..count)
+                .map(|row| placeholders(row, types.len()))
+                .join("), (");
+            planned.push(Executions {
+                sql: format!("{head}VALUES ({values}){tail}"),
+                types: types
+                    .iter()
+                    .cycle()
+                    .take(count * types.len())
+                    .cloned()
+                    .collect(),
+                arguments: vec![flatten(rows)],
+            });
+        }
+    }
+    planned
 }
 
 fn plan_select<'a>(server: Server, sql: &str, lists: &'a [Params]) -> Option<Executions<'a>> {

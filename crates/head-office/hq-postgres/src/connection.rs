@@ -16,7 +16,7 @@ use tokio_postgres::types::{FromSql, Type};
 use tokio_postgres::{Client, Error, Statement};
 
 use crate::PostgresAddress;
-use crate::bulk::{self, Executions, Server};
+use crate::bulk::{self, Server};
 use crate::values::{Argument, Column, copy_data};
 
 /// The time allowed for connecting, and for starting a transaction on a connection that has been idle.
@@ -234,19 +234,21 @@ impl PostgresConnection {
         self.run(CONNECT_TIMEOUT, begin)
     }
 
-    /// Prepares to run `sql` for each list of parameters. Returns a statement, and the arguments of each of its executions.
+    /// Prepares to run `sql` for each list of parameters. Returns the executions in order.
     fn plan<'a>(
         &self,
         sql: &str,
         params: &'a [Params],
-    ) -> Result<(Statement, Vec<Vec<Argument<'a>>>)> {
+    ) -> Result<Vec<(Statement, Vec<Argument<'a>>)>> {
         let server = self.session.borrow().as_ref().map(|session| session.server);
-        let Executions {
-            sql,
-            types,
-            arguments,
-        } = bulk::plan(server.ok_or_else(unreachable_database)?, sql, params);
-        Ok((self.prepare(&sql, types)?, arguments))
+
+        let mut planned = Vec::new();
+        for executions in bulk::plan(server.ok_or_else(unreachable_database)?, sql, params) {
+            let statement = self.prepare(&executions.sql, executions.types)?;
+            let arguments = executions.arguments.into_iter();
+            planned.extend(arguments.map(|list| (statement.clone(), list)));
+        }
+        Ok(planned)
     }
 
     fn prepare(&self, sql: &str, types: Vec<Type>) -> Result<Statement> {
@@ -300,20 +302,20 @@ impl SqlConnection for PostgresConnection {
     }
 
     fn execute_each(&self, sql: &str, params: &[Params]) -> Result<u64> {
-        let (statement, arguments) = self.plan(sql, params)?;
+        let planned = self.plan(sql, params)?;
         self.call(RESPONSE_TIMEOUT, async |client| {
             // Each request is sent when its future is first polled, which pipelines them in order.
-            let requests = arguments
-                .iter()
-                .map(|list| client.execute_raw(&statement, list.iter().map(Argument::as_sql)));
+            let requests = planned.iter().map(|(statement, list)| {
+                client.execute_raw(statement, list.iter().map(Argument::as_sql))
+            });
             Ok(try_join_all(requests).await?.into_iter().sum())
         })
     }
 
     fn query_each(&self, sql: &str, params: &[Params]) -> Result<Vec<SqlRow>> {
-        let (statement, arguments) = &self.plan(sql, params)?;
+        let planned = self.plan(sql, params)?;
         self.call(RESPONSE_TIMEOUT, async |client| {
-            let requests = arguments.iter().map(|list| async move {
+            let requests = planned.iter().map(|(statement, list)| async move {
                 let rows = client.query_raw(statement, list.iter().map(Argument::as_sql));
                 rows.await?.try_collect::<Vec<_>>().await
             });
