@@ -191,6 +191,11 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         }
         // The `charged-once` check verifies that the charge was reversed and does not appear on any receipt.
         ExceptionKind::StrayCharge => had_fault("freeze") || had_fault("isolate"),
+        // The sale that it names really was recalled twice.
+        ExceptionKind::PaymentsDiffer => exception.message.argument("ticket").is_some_and(|it| {
+            let ticket = TrackedResource::SuspendedCart(it.to_owned());
+            store.accounts.was_overspent(&ticket)
+        }),
         // Two lanes drew on the same payment. The `money-trail` check requires a risk on one of their sales.
         ExceptionKind::RefundedTwice => store.accounts.risks().has_refund_risk(),
         // Sales that arrive one by one leave a variance in between. The `stock` check judges the end result.

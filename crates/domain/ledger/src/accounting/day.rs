@@ -40,8 +40,9 @@ impl Rules<'_> {
                 ticket,
                 open,
                 from: None,
+                at,
                 ..
-            }) => self.resume_sale(entry, ticket, open),
+            }) => self.resume_sale(entry, ticket, open, *at),
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.report_late_receipts(entry, &receipt.day)
             }
@@ -159,7 +160,13 @@ impl Rules<'_> {
         self.put_row(Table::Suspended, ticket, &record)
     }
 
-    fn resume_sale(&mut self, entry: &Entry, ticket: &str, cart: &Cart) -> Result<()> {
+    fn resume_sale(
+        &mut self,
+        entry: &Entry,
+        ticket: &str,
+        cart: &Cart,
+        at: LocalTime,
+    ) -> Result<()> {
         let known: SuspendedRecord = self.row_or_default(Table::Suspended, ticket)?;
         if let Some(first) = known.resumed_on {
             let twice = exception::ResumedTwice {
@@ -169,7 +176,8 @@ impl Rules<'_> {
             };
             // Both sales count the payments that were made before the sale was suspended.
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
-            return self.raise_conflict(ExceptionKind::ResumedTwice, ticket, entry.id(), message);
+            self.raise_conflict(ExceptionKind::ResumedTwice, ticket, entry.id(), message)?;
+            return self.record_second_recall(entry, (ticket, cart), first, at);
         }
 
         self.use_up_ticket(ticket, known.open, entry.lane)

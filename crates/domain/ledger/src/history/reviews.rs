@@ -39,8 +39,8 @@ pub(crate) enum Review {
         before: ReceiptRecord,
         after: ReceiptRecord,
     },
-    /// Another lane took over a stale copy of the receipt's sale from `lane`.
-    TakenOver { by: Culprit, lane: LaneId },
+    /// Another lane took over or recalled a stale copy of the sale that `lane` completed.
+    Copied { by: Culprit, lane: LaneId },
 }
 
 impl StoreView<'_> {
@@ -147,7 +147,7 @@ impl Rules<'_> {
                 }
                 Ok(())
             }
-            Review::TakenOver { by, lane } => self.record_completion(by, lane, 0, receipt),
+            Review::Copied { by, lane } => self.record_completion(by, lane, 0, receipt),
         }
     }
 }

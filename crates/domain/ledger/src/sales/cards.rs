@@ -58,7 +58,7 @@ impl StoreView<'_> {
         match request.operation {
             CardOperation::Pay { .. } => self.is_card_shared(request),
             _ if request.operation.is_unattended() => Ok(false),
-            _ => self.was_taken_over(request.cart),
+            _ => self.was_copied(request.cart),
         }
     }
 
@@ -149,7 +149,7 @@ impl Rules<'_> {
                     message,
                 )?;
 
-                if self.view().was_taken_over(request.cart)? {
+                if self.view().was_copied(request.cart)? {
                     self.defer_to_contest(request, *at)?;
                 }
                 Ok(())

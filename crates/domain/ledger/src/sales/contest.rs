@@ -1,7 +1,7 @@
 //! The account of a sale that more than one lane has worked on.
 //!
-//! A takeover copies an open sale. Without a quorum, both copies can go on: each may take payments, hand back the ones that
-//! they share, and end in a receipt or a void. A [`Contest`] collects those facts in any order. Every correction and report
+//! A takeover copies an open sale, and a second recall copies a held one. Without a quorum, both copies can go on: each may take
+//! payments, hand back the ones that they share, and end in a receipt or a void. A [`Contest`] collects those facts in any order. Every correction and report
 //! is derived from all of them, by comparing the money that really moved with the money that the receipts count:
 //!
 //! - A copy has moved the cash and other stated tenders that it ended with, less those that it began with.
@@ -18,10 +18,11 @@ use model::{
 };
 use serde::{Deserialize, Serialize};
 
-/// A sale that was taken over. A sale that has paid a card back has one too, because its takeover may be applied later.
+/// A sale that was copied. A sale that has paid a card back has one too, because its copy may be applied later.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Contest {
     pub takeovers: Vec<Takeover>,
+    pub recalls: Vec<Recall>,
     pub endings: Vec<Ending>,
     /// The sale's receipts, in the order in which they were applied.
     pub completions: Vec<Completion>,
@@ -46,6 +47,16 @@ pub(crate) struct Takeover {
     pub tenders: Vec<Tender>,
     /// Whether a card request moved with the sale, and may have added a tender that is not in `tenders`.
     pub awaits_card: bool,
+}
+
+/// The recall of a held sale that another lane had already recalled.
+#[derive(PartialEq, Serialize, Deserialize)]
+pub(crate) struct Recall {
+    pub ticket: String,
+    /// The number of takeovers that the sale had had.
+    pub turn: u32,
+    pub lane: LaneId,
+    pub tenders: Vec<Tender>,
 }
 
 /// The end of one copy of the sale.
@@ -109,7 +120,7 @@ pub(crate) struct Difference {
     pub uncounted: Vec<(Place, i64)>,
     /// The deferred card refunds that have no result, and that are taken as not made.
     pub unanswered_minor: i64,
-    /// Whether a lane that took the sale over has voided it, although it has a receipt.
+    /// Whether a lane has voided its copy without being taken over, although the sale has a receipt.
     pub is_also_voided: bool,
 }
 
@@ -131,17 +142,16 @@ impl Place {
 }
 
 /// One lane's copy of the sale.
+#[derive(Clone, Copy, Default)]
 struct SaleCopy<'a> {
     turn: u32,
     /// `None` for the original.
-    origin: Option<&'a Takeover>,
+    lane: Option<LaneId>,
+    /// The tenders that it began with.
+    inherited: &'a [Tender],
+    /// Whether `inherited` has all that it counts, for as long as it is open.
+    is_known: bool,
     ending: Option<&'a Ending>,
-}
-
-impl<'a> SaleCopy<'a> {
-    fn inherited(&self) -> &'a [Tender] {
-        self.origin.map_or(&[], |takeover| &takeover.tenders)
-    }
 }
 
 /// Returns a receipt's tenders, followed by its change as a negative cash tender.
@@ -207,6 +217,11 @@ impl Balances {
 }
 
 impl Contest {
+    /// Whether more than one lane has had a copy of the sale.
+    pub fn is_copied(&self) -> bool {
+        !self.takeovers.is_empty() || !self.recalls.is_empty()
+    }
+
     /// Returns the first takeover of the copy that had had `turn` takeovers.
     pub fn takeover(&self, turn: u32) -> Option<&Takeover> {
         self.takeovers.iter().find(|it| it.turn == turn)
@@ -274,46 +289,45 @@ impl Contest {
     }
 
     fn copies(&self) -> Vec<SaleCopy<'_>> {
-        let original = SaleCopy {
-            turn: 0,
-            origin: None,
-            ending: None,
-        };
         let taken = self.takeovers.iter().map(|takeover| SaleCopy {
             turn: takeover.turn.saturating_add(1),
-            origin: Some(takeover),
+            lane: Some(takeover.to),
+            inherited: &takeover.tenders,
+            is_known: !takeover.awaits_card && self.recalls.is_empty(),
             ending: None,
         });
-        let mut copies = Vec::from_iter([original].into_iter().chain(taken));
+        let recalled = self.recalls.iter().map(|recall| SaleCopy {
+            turn: recall.turn,
+            lane: Some(recall.lane),
+            inherited: &recall.tenders,
+            ..SaleCopy::default()
+        });
+
+        let original = SaleCopy::default();
+        let mut copies = Vec::from_iter([original].into_iter().chain(taken).chain(recalled));
 
         for ending in &self.endings {
-            // A copy that was put on hold can end at another lane, and even at two.
+            // A copy that was put on hold can end at another lane.
             let candidates = copies.iter_mut().filter(|it| it.turn == ending.turn);
-            let best = candidates.min_by_key(|it| {
-                let is_own = it.origin.is_some_and(|it| it.to == ending.lane);
-                (it.ending.is_some(), !is_own)
-            });
+            let open = candidates.filter(|it| it.ending.is_none());
 
-            match best {
-                Some(copy) if copy.ending.is_none() => copy.ending = Some(ending),
-                other => {
-                    let origin = other.and_then(|it| it.origin);
-                    copies.push(SaleCopy {
-                        turn: ending.turn,
-                        origin,
-                        ending: Some(ending),
-                    });
-                }
+            match open.min_by_key(|it| it.lane != Some(ending.lane)) {
+                Some(copy) => copy.ending = Some(ending),
+                None => copies.push(SaleCopy {
+                    turn: ending.turn,
+                    ending: Some(ending),
+                    ..SaleCopy::default()
+                }),
             }
         }
         copies
     }
 
-    /// Returns the takeovers whose copies are still being worked on.
-    fn open_copies(&self) -> Vec<&Takeover> {
-        let copies = self.copies().into_iter();
-        let open = copies.filter(|it| it.ending.is_none() && self.takeover(it.turn).is_none());
-        open.filter_map(|it| it.origin).collect()
+    /// Returns the copies that are still being worked on, or on hold.
+    fn open_copies(&self) -> Vec<SaleCopy<'_>> {
+        let mut copies = self.copies();
+        copies.retain(|it| it.ending.is_none() && self.takeover(it.turn).is_none());
+        copies
     }
 
     /// Returns the last known tenders of a copy.
@@ -323,11 +337,8 @@ impl Contest {
         }
 
         let snapshots = self.takeovers.iter().filter(|it| it.turn == copy.turn);
-        let latest = snapshots.max_by_key(|it| {
-            let is_own = copy.origin.is_some_and(|origin| origin.to == it.from.lane);
-            (is_own, it.from.steps)
-        });
-        latest.map_or(copy.inherited(), |it| &it.tenders)
+        let latest = snapshots.max_by_key(|it| (copy.lane == Some(it.from.lane), it.from.steps));
+        latest.map_or(copy.inherited, |it| &it.tenders)
     }
 
     /// Returns each card refund that a copy lists, with its outcome.
@@ -378,7 +389,7 @@ impl Contest {
         for copy in self.copies() {
             let ended = self.last_tenders(&copy).iter();
             received.add_tenders(ended.filter(|it| is_stated(it)), 1);
-            received.add_tenders(copy.inherited().iter().filter(|it| is_stated(it)), -1);
+            received.add_tenders(copy.inherited.iter().filter(|it| is_stated(it)), -1);
         }
 
         for charge in self.charges.iter().filter(|it| !self.is_paid_back(it)) {
@@ -407,7 +418,7 @@ impl Contest {
         let completions = self.completions.iter();
         let booked = completions.flat_map(|it| it.tenders.iter().chain(it.void.iter().flatten()));
 
-        let open = self.open_copies().into_iter().flat_map(|it| &it.tenders);
+        let open = self.open_copies().into_iter().flat_map(|it| it.inherited);
         booked.chain(open.filter(|it| moves_money(it))).collect()
     }
 
@@ -511,7 +522,7 @@ impl Contest {
         let kept = self.kept_receipt();
         let due_minor = match (&self.open_copies()[..], kept) {
             ([], None) => 0,
-            ([open], None) if !open.awaits_card => total(self.counted().into_iter()),
+            ([open], None) if open.is_known => total(self.counted().into_iter()),
             ([], Some(kept)) => {
                 let counted = self.counted().into_iter();
                 let from_balances = total(counted.filter(|it| !moves_money(it)));

@@ -310,7 +310,7 @@ impl Rules<'_> {
             return Ok(());
         };
 
-        if store.was_taken_over(cart)? {
+        if store.was_copied(cart)? {
             let ending = Ending {
                 turn: open.takeovers,
                 lane: entry.lane,
@@ -344,7 +344,7 @@ impl Rules<'_> {
             self.put_finished_sale(receipt.cart, FinishedRecord::Receipt(receipt.id.clone()))?;
         }
 
-        if self.view().was_taken_over(receipt.cart)? {
+        if self.view().was_copied(receipt.cart)? {
             let turn = open.map_or(0, |open| open.takeovers);
             self.record_completion(by, entry.lane, turn, receipt)?;
         }

@@ -1,4 +1,4 @@
-//! Records what each lane does with a sale that was taken over, and reports what the automatic corrections leave.
+//! Records what each lane does with a sale that was taken over or recalled twice, and reports what the automatic corrections leave.
 //!
 //! Every change of a sale's [`Contest`] ends in [`Rules::assess_contest`], which is the only place that orders a correction
 //! or tells a manager what the customer owes or is owed.
@@ -15,7 +15,7 @@ use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
 use crate::sales::contest::{
-    Completion, Contest, Difference, Ending, PaybackOutcome, Place, Takeover, is_charge,
+    Completion, Contest, Difference, Ending, PaybackOutcome, Place, Recall, Takeover, is_charge,
     net_tenders, taken_back,
 };
 use crate::sales::finished::{FinishedRecord, cart_key};
@@ -45,8 +45,9 @@ impl StoreView<'_> {
         Ok(self.contest(cart)?.takeover(turn).map(|it| it.to_number))
     }
 
-    pub(crate) fn was_taken_over(&self, cart: CartId) -> Result<bool> {
-        Ok(!self.contest(cart)?.takeovers.is_empty())
+    /// Returns whether a sale was taken over or recalled twice.
+    pub(crate) fn was_copied(&self, cart: CartId) -> Result<bool> {
+        Ok(self.contest(cart)?.is_copied())
     }
 
     /// Returns the number of lines that a sale had when it was taken over.
@@ -83,10 +84,6 @@ impl Rules<'_> {
         let turn = cart.takeovers.saturating_sub(1);
         let to_number = store.number_of(entry.lane)?;
 
-        // The sale may have ended before its first takeover is applied.
-        let is_first = contest.takeovers.is_empty();
-        let finished = store.finished_sale(cart.id)?.filter(|_| is_first);
-
         if let Some(first) = contest.takeover(turn) {
             let twice = exception::TakenOverTwice {
                 lane: from.number,
@@ -100,12 +97,7 @@ impl Rules<'_> {
             self.fence_open_sale(entry, from.lane, cart.id, turn)?;
         }
 
-        if is_first {
-            for payback in &contest.paybacks {
-                self.defer_to_contest(&payback.request, at)?;
-            }
-        }
-
+        let was_copied = contest.is_copied();
         contest.add_charges(entry.lane, &cart.tenders);
         contest.takeovers.push(Takeover {
             turn,
@@ -116,33 +108,78 @@ impl Rules<'_> {
             tenders: cart.tenders.clone(),
             awaits_card: from.has_card,
         });
+
+        let by = entry.id();
+        if was_copied {
+            return self.assess_contest(cart.id, contest, Cause { by, at });
+        }
+        self.begin_contest(cart.id, contest, from.lane, Cause { by, at })
+    }
+
+    /// Records that the entry's lane has recalled a ticket that the lane `first` had recalled before.
+    pub fn record_second_recall(
+        &mut self,
+        entry: &Entry,
+        (ticket, cart): (&str, &Cart),
+        first: LaneId,
+        at: LocalTime,
+    ) -> Result<()> {
+        let mut contest = self.view().contest(cart.id)?;
+        let was_copied = contest.is_copied();
+
+        contest.add_charges(entry.lane, &cart.tenders);
+        contest.recalls.push(Recall {
+            ticket: ticket.to_owned(),
+            turn: cart.takeovers,
+            lane: entry.lane,
+            tenders: cart.tenders.clone(),
+        });
+
+        let by = entry.id();
+        if was_copied {
+            return self.assess_contest(cart.id, contest, Cause { by, at });
+        }
+        self.begin_contest(cart.id, contest, first, Cause { by, at })
+    }
+
+    /// Adds what the original at `lane` has done before the sale's first copy was applied. It may have ended.
+    fn begin_contest(
+        &mut self,
+        cart: CartId,
+        mut contest: Contest,
+        lane: LaneId,
+        cause: Cause,
+    ) -> Result<()> {
+        for payback in &contest.paybacks {
+            self.defer_to_contest(&payback.request, cause.at)?;
+        }
+
+        let finished = self.view().finished_sale(cart)?;
         if finished == Some(FinishedRecord::Voided) {
             contest.add_ending(Ending {
                 turn: 0,
-                lane: from.lane,
+                lane,
                 tenders: Vec::new(),
                 is_void: true,
             });
         }
-
-        let by = entry.id();
-        self.assess_contest(cart.id, contest, Cause { by, at })?;
+        self.assess_contest(cart, contest, cause)?;
 
         if let Some(FinishedRecord::Receipt(id)) = finished {
-            let lane = from.lane;
-            self.review(&id, Review::TakenOver { by, lane })?;
+            let by = cause.by;
+            self.review(&id, Review::Copied { by, lane })?;
         }
         Ok(())
     }
 
-    /// Records that a copy of a sale that was taken over has ended without a receipt.
+    /// Records that a copy of a contested sale has ended without a receipt.
     pub fn record_ending(&mut self, cart: CartId, ending: Ending, cause: Cause) -> Result<()> {
         let mut contest = self.view().contest(cart)?;
         contest.add_ending(ending);
         self.assess_contest(cart, contest, cause)
     }
 
-    /// Records a receipt that `lane` has issued for a sale that was taken over, after `turn` takeovers.
+    /// Records a receipt that `lane` has issued for a contested sale, after `turn` takeovers.
     pub fn record_completion(
         &mut self,
         by: Culprit,
@@ -248,7 +285,11 @@ impl Rules<'_> {
 
         if self.view().can_assess(cart, &contest)? {
             self.view().refresh_contest(&mut contest)?;
-            self.track_duplicates(cart, &mut contest, cause)?;
+
+            // Two customers may have come with copies of one ticket, so only a manager can tell whether a receipt is a duplicate.
+            if contest.recalls.is_empty() {
+                self.track_duplicates(cart, &mut contest, cause)?;
+            }
             self.withdraw_strays(&mut contest, cause.at)?;
 
             // There is nothing to report while a void or an open copy may still change the result.
@@ -324,14 +365,14 @@ impl Rules<'_> {
 }
 
 impl StoreView<'_> {
-    /// Whether a sale has been taken over, and its first receipt, if any, has been read.
+    /// Whether a sale has been copied, and its first receipt, if any, has been read.
     fn can_assess(&self, cart: CartId, contest: &Contest) -> Result<bool> {
         let first = contest.completions.first().map(|it| &it.id);
         let is_unread = match self.finished_sale(cart)? {
             Some(FinishedRecord::Receipt(id)) => first != Some(&id),
             Some(FinishedRecord::Voided) | None => false,
         };
-        Ok(!contest.takeovers.is_empty() && !is_unread)
+        Ok(contest.is_copied() && !is_unread)
     }
 
     /// Adds the facts that are recorded elsewhere: the acquirer's declines, and a manager's settlement.
@@ -459,6 +500,9 @@ fn difference_note(contest: &Contest, difference: &Difference, currency: Currenc
         exception::SaleTakenOver { from, to }.note()
     }));
 
+    for Recall { ticket, .. } in &contest.recalls {
+        notes.push(exception::SaleRecalled { ticket }.note());
+    }
     for completion in contest.completions.iter().filter(|it| it.void.is_none()) {
         let receipt = &completion.id;
         notes.push(exception::SaleOnReceipt { receipt }.note());

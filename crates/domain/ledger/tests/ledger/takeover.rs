@@ -176,6 +176,7 @@ impl Sale {
             "b hears of none" | "b hears that r stands" => (1, responded(declined())),
             "b leaves it" => (1, deferred(request)),
             "a resumes" => (0, resumed("S1-1".to_owned(), cart(0, paid), None)),
+            "b resumes" => (1, resumed("S1-1".to_owned(), cart(0, paid), None)),
             "a voids" | "b voids" => (
                 usize::from(action.starts_with('b')),
                 Event::Sale(SaleEvent::CartVoided {
@@ -990,5 +991,69 @@ fn the_receipt_with_a_declined_payment_is_the_one_that_is_voided() {
             (duplicate.receipt.as_str(), &duplicate.unpaid[..]),
             ("1-1", &[1][..])
         );
+    }
+}
+
+/// Lanes `a` and `b` both recall an order for 10.00 with a deposit of 5.00.
+#[test]
+fn an_order_that_is_recalled_twice_says_what_is_owed_in_any_order() {
+    let cases = [
+        (
+            '$',
+            "a finishes:$y",
+            "b finishes:$z",
+            "The store owes the customer 5.00",
+        ),
+        (
+            'x',
+            "a finishes:xy",
+            "b finishes:x$",
+            "The store owes the customer 5.00",
+        ),
+        (
+            '$',
+            "a voids",
+            "b finishes:$z",
+            "The customer owes the store 5.00",
+        ),
+        (
+            'x',
+            "a reverses:x / a voids",
+            "b finishes:x$",
+            "The customer owes the store 5.00",
+        ),
+        (
+            '$',
+            "a voids",
+            "b voids",
+            "The customer owes the store 5.00",
+        ),
+    ];
+    for (deposit, a, b, said) in cases {
+        let a = format!("a resumes:{deposit} / {a}");
+        let b = format!("b resumes:{deposit} / {b}");
+        let [a, b] = [&a, &b].map(|steps| Vec::from_iter(steps.split(" / ")));
+        let count = a.len() + b.len();
+
+        for positions in (0..count).combinations(a.len()) {
+            let (mut a, mut b) = (a.iter(), b.iter());
+            let next = |at| {
+                if positions.contains(&at) {
+                    a.next()
+                } else {
+                    b.next()
+                }
+            };
+            let steps = (0..count).filter_map(next).join(" / ");
+            let sale = Sale::from_steps(&steps);
+
+            let kinds = [ExceptionKind::ResumedTwice, ExceptionKind::PaymentsDiffer];
+            assert_eq!(open_kinds(&sale.store), kinds, "{steps}");
+            assert!(
+                messages(&sale).contains(said),
+                "{steps}: {}",
+                messages(&sale)
+            );
+        }
     }
 }
