@@ -95,6 +95,9 @@ impl Rules<'_> {
         {
             self.write_off_holdings(lane)?;
         }
+        if record.kind == ExceptionKind::CardUnpaid {
+            self.close_claims(record.subject)?;
+        }
         self.discard_held_back(record.number)?;
         self.record_settlement(record.number, settlement)
     }

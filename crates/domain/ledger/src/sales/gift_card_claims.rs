@@ -3,7 +3,7 @@
 //! The store has a claim on each such card. The leader takes as much as the card holds in this store, and takes more if
 //! value returns to it, from another store or by a refund. A card's balance never goes below zero for this, so the part
 //! that was spent in time remains a loss. Whoever loads the card afterward owes nothing, so a load limits the claim to what
-//! the card held before.
+//! the card held before. So does a manager's settlement, after which the customer may have paid.
 
 use i18n::exception;
 use model::{Account, BearerCode, LimitedResource, OfflineCardPayment, Receipt};
@@ -11,7 +11,7 @@ use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::{Result, StoreView, Table, accumulate};
+use crate::{Result, StoreView, Subject, Table, accumulate};
 
 const CLAIMS_KEY: &[u8] = b"gift-card-claims";
 
@@ -21,7 +21,7 @@ pub struct GiftCardClaim {
     pub number: BearerCode,
     /// What the declined payments have loaded.
     loaded_minor: i64,
-    /// The most that can be taken, once the card has been loaded again.
+    /// The most that can be taken, once the card has been loaded again or the loss has been settled.
     limit_minor: Option<i64>,
     pub taken_minor: i64,
     /// The Unix millisecond of the latest payment that the claim is for.
@@ -110,14 +110,35 @@ impl Rules<'_> {
             let credits = postings.iter().flat_map(model::Posting::debits);
             let credits = credits.filter(|(of, debit)| **of == account && *debit < 0);
 
-            let balance = self.view().balance(&account)?;
-            let before = credits.fold(balance, |sum, (_, debit)| sum.saturating_add(debit));
-            let unspent = before.max(0).saturating_add(claim.taken_minor);
-
-            let limit = Some(unspent.min(claim.claimed_minor()));
-            self.change_claim(&claim.number, |claim| claim.limit_minor = limit)?;
+            let debit_minor = credits.fold(0_i64, |sum, (_, debit)| sum.saturating_add(debit));
+            self.limit_claim(&claim, debit_minor)?;
         }
         Ok(())
+    }
+
+    /// Keeps the claims for the payment that an exception is about from taking anything that reaches their cards later.
+    pub(crate) fn close_claims(&mut self, payment: Subject) -> Result<()> {
+        for claim in self.view().gift_card_claims()? {
+            if Subject::of(&claim.reference) == payment {
+                self.limit_claim(&claim, 0)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Limits a claim to what its card holds, after adding `change_minor`. That includes any part that is in another store.
+    fn limit_claim(&mut self, claim: &GiftCardClaim, change_minor: i64) -> Result<()> {
+        let store = self.view();
+        let balance = store.balance(&Account::GiftCard(claim.number.clone()))?;
+        let gained = store.gained_by_transfers(&LimitedResource::GiftCard(claim.number.clone()))?;
+
+        let held = balance.saturating_add(change_minor).max(0);
+        let unspent = held
+            .saturating_sub(gained.min(0))
+            .saturating_add(claim.taken_minor);
+
+        let limit = Some(unspent.min(claim.claimed_minor()));
+        self.change_claim(&claim.number, |claim| claim.limit_minor = limit)
     }
 
     /// Records that `amount` was taken from a gift card, or given back if it is negative, and tells the manager.

@@ -355,7 +355,8 @@ fn a_declined_load_is_taken_back_without_touching_later_loads() {
     let payment = bought.offline_card_payments().next().unwrap();
 
     // `s` spends 1.00, `d` is the decline, `r` takes what is due, `l` loads 5.00 for cash, and `a` is an approval.
-    // (steps, the balance after a last `r`, the end of the open exception)
+    // `b` refunds 1.00 onto the card, and `m` is a manager's settlement.
+    // (steps, the balance after a last `r`, a part of the last exception)
     let cases = [
         ("d", 0, "1.98 has been taken back"),
         ("sd", 0, "0.98 has been taken back"),
@@ -363,6 +364,9 @@ fn a_declined_load_is_taken_back_without_touching_later_loads() {
         ("sdl", 500, "0.98 has been taken back"),
         ("sdrlrs", 400, "0.98 has been taken back"),
         ("sdlsl", 900, "0.98 has been taken back"),
+        ("sdrb", 0, "1.00 has been taken back"),
+        ("sdrmb", 100, "0.98 has been taken back"),
+        ("sdmb", 100, "is written off"),
         ("drla", 698, "1.98 has gone back"),
         ("sdrla", 598, "0.98 has gone back"),
     ];
@@ -373,10 +377,12 @@ fn a_declined_load_is_taken_back_without_touching_later_loads() {
         for (number, step) in (2..).zip(steps.chars().chain(['r'])) {
             let sale = |minor| receipt(cart_id('a', number), DAY, &[("milk", 1000, minor)]);
             match step {
-                's' => {
-                    let tender = crate::fixtures::gift_card_tender("60001234", 100);
-                    store.ingest_receipt(&mut a, paid_with(sale(100), tender));
+                's' | 'b' => {
+                    let minor = if step == 's' { 100 } else { -100 };
+                    let tender = crate::fixtures::gift_card_tender("60001234", minor);
+                    store.ingest_receipt(&mut a, paid_with(sale(minor), tender));
                 }
+                'm' => drop(store.settle('b', 1)),
                 'l' => {
                     let mut load = sale(500);
                     load.lines[0].detail.gift_card = Some("60001234".into());
@@ -400,7 +406,7 @@ fn a_declined_load_is_taken_back_without_touching_later_loads() {
 
         let found = sale::StoreQueries::credit_minor(&store.view(), &gift_card);
         assert_eq!(found, Some(balance), "{steps}");
-        let message = open_exceptions(&store)[0].message.to_string();
+        let message = store.exception_list().pop().unwrap().message.to_string();
         assert!(message.contains(said), "{steps}: {message}");
     }
 }
