@@ -77,10 +77,20 @@ pub(crate) struct Completion {
     /// See [`net_tenders`].
     pub tenders: Vec<Tender>,
     pub is_voidable: bool,
-    /// The tenders of the receipt that has voided this one as a duplicate.
-    pub void: Option<Vec<Tender>>,
+    pub void: Option<Void>,
+    /// The amount that returns have paid back.
+    pub returned_minor: i64,
     /// The exception that reports this as a second receipt.
     pub exception: Option<u64>,
+}
+
+/// The receipt that has voided a [`Completion`].
+#[derive(PartialEq, Serialize, Deserialize)]
+pub(crate) struct Void {
+    /// See [`net_tenders`].
+    pub tenders: Vec<Tender>,
+    /// Whether a person made it, so that its tenders were really paid out.
+    pub is_by_hand: bool,
 }
 
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -118,6 +128,8 @@ pub(crate) struct Difference {
     pub overpaid_minor: i64,
     /// The money that each place really has, less what the receipts count.
     pub uncounted: Vec<(Place, i64)>,
+    /// What returns have paid back of an overpaid sale. The store cannot tell whether goods came back for it.
+    pub returned_minor: i64,
     /// The deferred card refunds that have no result, and that are taken as not made.
     pub unanswered_minor: i64,
     /// Whether a lane has voided its copy without being taken over, although the sale has a receipt.
@@ -382,6 +394,10 @@ impl Contest {
         self.completions.len() < 2
     }
 
+    fn voids(&self) -> impl Iterator<Item = &Void> {
+        self.completions.iter().filter_map(|it| it.void.as_ref())
+    }
+
     /// Returns the money that has really moved.
     fn received(&self) -> Balances {
         let mut received = Balances::default();
@@ -401,6 +417,10 @@ impl Contest {
             }
         }
 
+        for void in self.voids().filter(|it| it.is_by_hand) {
+            received.add_tenders(void.tenders.iter().filter(|it| moves_money(it)), 1);
+        }
+
         for (tender, outcome) in self.refunds() {
             let counted_minor = tender.amount().minor();
             let minor = match outcome {
@@ -415,8 +435,8 @@ impl Contest {
 
     /// Returns the tenders that are in the books, or that will be if the open copies are completed.
     fn counted(&self) -> Vec<&Tender> {
-        let completions = self.completions.iter();
-        let booked = completions.flat_map(|it| it.tenders.iter().chain(it.void.iter().flatten()));
+        let sold = self.completions.iter().flat_map(|it| &it.tenders);
+        let booked = sold.chain(self.voids().flat_map(|it| &it.tenders));
 
         let open = self.open_copies().into_iter().flat_map(|it| it.inherited);
         booked.chain(open.filter(|it| moves_money(it))).collect()
@@ -520,16 +540,23 @@ impl Contest {
         }
 
         let kept = self.kept_receipt();
-        let due_minor = match (&self.open_copies()[..], kept) {
-            ([], None) => 0,
-            ([open], None) if open.is_known => total(self.counted().into_iter()),
-            ([], Some(kept)) => {
+        let due_minor = match &self.open_copies()[..] {
+            [] => {
                 let counted = self.counted().into_iter();
                 let from_balances = total(counted.filter(|it| !moves_money(it)));
-                kept.total_minor.saturating_sub(from_balances)
+                kept.map_or(0, |it| it.total_minor)
+                    .saturating_sub(from_balances)
+            }
+            [open] if open.is_known && self.completions.is_empty() => {
+                total(self.counted().into_iter())
             }
             _ => return None,
         };
+        let overpaid_minor = self.received().total().saturating_sub(due_minor);
+
+        let standing = self.completions.iter().filter(|it| it.void.is_none());
+        let returned = standing.map(|it| it.returned_minor);
+        let returned_minor = returned.fold(0, i64::saturating_add);
 
         let mut unanswered = self.refunds();
         unanswered.retain(|(_, outcome)| {
@@ -539,7 +566,12 @@ impl Contest {
         let uncounted = self.uncounted().0.into_iter();
         let mut voids = self.endings.iter().filter(|it| it.is_void);
         Some(Difference {
-            overpaid_minor: self.received().total().saturating_sub(due_minor),
+            overpaid_minor,
+            returned_minor: if overpaid_minor > 0 {
+                returned_minor
+            } else {
+                0
+            },
             uncounted: uncounted.filter(|(_, minor)| *minor != 0).collect(),
             unanswered_minor: total(unanswered.into_iter().map(|it| it.0)).saturating_neg(),
             is_also_voided: kept.is_some() && voids.any(|it| self.takeover(it.turn).is_none()),

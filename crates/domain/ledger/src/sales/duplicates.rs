@@ -11,7 +11,7 @@ use model::{CartId, DuplicateReceipt, LaneId, Receipt, ReceiptId, Tender};
 use money::Money;
 
 use crate::log::apply::Rules;
-use crate::sales::contest::{Contest, net_tenders};
+use crate::sales::contest::{Contest, Void, net_tenders};
 use crate::sales::finished::FinishedRecord;
 use crate::sales::takeovers::Cause;
 use crate::{Entry, ExceptionKind, Result, StoreView, Subject, Table};
@@ -76,8 +76,8 @@ impl StoreView<'_> {
         }))
     }
 
-    /// Returns the receipt that has voided `receipt` as a duplicate, and its lane.
-    fn duplicate_void(&self, receipt: &str) -> Result<Option<(LaneId, Box<Receipt>)>> {
+    /// Returns the receipt that has voided `receipt`, and its lane.
+    fn void_of(&self, receipt: &str) -> Result<Option<(LaneId, Box<Receipt>)>> {
         let Some(void) = self.receipt(receipt)?.and_then(|it| it.voided_by) else {
             return Ok(None);
         };
@@ -86,8 +86,7 @@ impl StoreView<'_> {
         };
 
         let entry: Option<Entry> = self.row(Table::Entry, global.to_be_bytes())?;
-        let void = entry.and_then(|entry| Some((entry.lane, entry.receipt()?)));
-        Ok(void.filter(|(_, void)| void.voids_duplicate()))
+        Ok(entry.and_then(|entry| Some((entry.lane, entry.receipt()?))))
     }
 
     /// Checks whether `receipt` is a second receipt for a sale that was taken over. If so, returns the id of
@@ -112,7 +111,7 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_> {
-    /// Reports each new duplicate, and each new void of one.
+    /// Reports each new duplicate.
     pub(crate) fn track_duplicates(
         &mut self,
         cart: CartId,
@@ -125,13 +124,17 @@ impl Rules<'_> {
                 contest.completions[position].exception = Some(number);
             }
         }
+        Ok(())
+    }
 
+    /// Records each new void of one of a sale's receipts.
+    pub(crate) fn track_voids(&mut self, contest: &mut Contest) -> Result<()> {
         for position in 0..contest.completions.len() {
             let voided = &contest.completions[position];
             if voided.void.is_none()
-                && let Some((lane, void)) = self.view().duplicate_void(&voided.id)?
+                && let Some((lane, void)) = self.view().void_of(&voided.id)?
             {
-                self.record_duplicate_void(contest, position, lane, &void)?;
+                self.record_void(contest, position, lane, &void)?;
             }
         }
         Ok(())
@@ -169,7 +172,7 @@ impl Rules<'_> {
     }
 
     /// Records that `lane` has voided the receipt at `position`, and tells the manager of any store credit that it issued.
-    fn record_duplicate_void(
+    fn record_void(
         &mut self,
         contest: &mut Contest,
         position: usize,
@@ -184,7 +187,10 @@ impl Rules<'_> {
         }
 
         let voided = &mut contest.completions[position];
-        voided.void = Some(net_tenders(void));
+        voided.void = Some(Void {
+            tenders: net_tenders(void),
+            is_by_hand: !void.voids_duplicate(),
+        });
 
         let done = exception::DuplicateVoided {
             duplicate: &voided.id,

@@ -215,6 +215,7 @@ impl Rules<'_> {
             tenders,
             is_voidable: !receipt.is_void_or_return() && !total.is_negative(),
             void: None,
+            returned_minor: 0,
             exception: None,
         };
         contest.completions.insert(position, completion);
@@ -290,6 +291,7 @@ impl Rules<'_> {
             if contest.recalls.is_empty() {
                 self.track_duplicates(cart, &mut contest, cause)?;
             }
+            self.track_voids(&mut contest)?;
             self.withdraw_strays(&mut contest, cause.at)?;
 
             // There is nothing to report while a void or an open copy may still change the result.
@@ -375,8 +377,13 @@ impl StoreView<'_> {
         Ok(contest.is_copied() && !is_unread)
     }
 
-    /// Adds the facts that are recorded elsewhere: the acquirer's declines, and a manager's settlement.
+    /// Adds the facts that are recorded elsewhere: returns, the acquirer's declines, and a manager's settlement.
     fn refresh_contest(&self, contest: &mut Contest) -> Result<()> {
+        for completion in &mut contest.completions {
+            let record = self.receipt(&completion.id)?;
+            completion.returned_minor = record.map_or(0, |it| it.taken.value_minor());
+        }
+
         for charge in &mut contest.charges {
             let offline = self.offline_card(&charge.card.reference)?;
             charge.is_declined =
@@ -530,6 +537,10 @@ fn difference_note(contest: &Contest, difference: &Difference, currency: Currenc
         _ => exception::PaidTooLittle { amount }.note(),
     });
 
+    if difference.returned_minor != 0 {
+        let amount = money(difference.returned_minor);
+        notes.push(exception::AlreadyReturned { amount }.note());
+    }
     if difference.unanswered_minor != 0 {
         let amount = money(difference.unanswered_minor);
         notes.push(exception::RefundUnanswered { amount }.note());
@@ -573,6 +584,5 @@ fn place_notes(difference: &Difference, currency: Currency) -> Vec<Note> {
         notes.push(exception::CORRECT_OUTSIDE_SALE.note());
     }
 
-    notes.push(exception::LATER_CORRECTIONS.note());
     notes
 }

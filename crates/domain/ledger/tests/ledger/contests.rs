@@ -27,6 +27,7 @@ const PAYMENTS_DUE: usize = 2;
 struct Money {
     cash: i64,
     charges: BTreeSet<char>,
+    refunds: i64,
     next_charge: u8,
 }
 
@@ -228,6 +229,32 @@ fn void(duplicate: &DuplicateReceipt, paid: &str) -> (Receipt, i64) {
     (void, credit_minor)
 }
 
+/// Returns a manager's void of a copy's receipt, which pays all of it back.
+fn void_by_hand(copy: &Copy, money: &mut Money) -> Receipt {
+    let duplicate = DuplicateReceipt {
+        receipt: format!("{}-1", copy.turn + 1).as_str().into(),
+        first: "none".into(),
+        unpaid: Vec::new(),
+        missing_cash_minor: 0,
+    };
+    let (mut void, _) = void(&duplicate, "");
+    void.detail.voids.as_mut().unwrap().duplicate_of = None;
+
+    // A refund to a card is a transaction of its own.
+    let refunds = copy.paid.to_lowercase();
+    void.tenders = tenders(&refunds.replace('r', "z"))
+        .into_iter()
+        .map(Tender::negated)
+        .collect();
+    for id in copy.paid.chars() {
+        match id {
+            '$' => money.cash -= 1,
+            _ => money.refunds += 1,
+        }
+    }
+    void
+}
+
 fn check(seed: u64) -> Result<(), String> {
     let rng = &mut Rng::with_seed(seed);
     let mut money = Money::default();
@@ -258,9 +285,14 @@ fn check(seed: u64) -> Result<(), String> {
         sale.write(*at, journals[*at].next().unwrap().clone());
     }
 
-    // The lanes now make the corrections that the store asks for.
     let mut standing = Vec::from_iter(copies.iter().filter(|it| it.is_completed));
-    let was_any_paid = standing.iter().any(|it| money.covers(&it.paid));
+    if !standing.is_empty() && rng.u8(..4) == 0 {
+        let voided = standing.remove(rng.usize(..standing.len()));
+        sale.write(2, completed(void_by_hand(voided, &mut money)));
+    }
+
+    // The lanes now make the corrections that the store asks for.
+    let was_any_paid = money.refunds == 0 && standing.iter().any(|it| money.covers(&it.paid));
     let mut credit_minor = 0;
 
     for name in "ab".chars() {
@@ -287,7 +319,8 @@ fn check(seed: u64) -> Result<(), String> {
         }
     }
 
-    let has_minor = PAYMENT_MINOR * (money.cash + money.charges.len() as i64) - credit_minor;
+    let has_minor =
+        PAYMENT_MINOR * (money.cash + money.charges.len() as i64 - money.refunds) - credit_minor;
     let due_minor = PAYMENT_MINOR * (PAYMENTS_DUE * standing.len().min(1)) as i64;
     let overpaid = usd(has_minor - due_minor);
 

@@ -896,8 +896,15 @@ fn a_duplicate_that_is_not_voided_is_reported_as_an_overpayment() {
         } else {
             let mut refund = receipt(cart_id('c', 1), DAY, &[("milk", 1000, -500)]);
             refund.id = "3-1".into();
-            refund.lines[0].detail.returned = Some(return_origin(undone, line_total(1, usd(-500))));
+            let mut origin = return_origin(undone, line_total(1, usd(-500)));
+            origin.funding.taken.funds = vec![(0, 500)];
+            refund.lines[0].detail.returned = Some(origin);
             sale.write(2, completed(refund));
+            assert!(
+                messages(&sale).contains("already paid back 5.00"),
+                "{}",
+                messages(&sale)
+            );
         }
 
         assert_eq!(pending(&sale).len(), 0, "{undone}");
