@@ -1024,6 +1024,7 @@ exception-refund-may-be-paid = A terminal had already refunded { $amount } to th
 exception-returned-after-decline = Receipt { $receipt } took back goods whose card had been declined, so nothing was paid to that card. If the customer had paid in another way since, pay them { $amount } as a pay-out, unless that is done.
 exception-declined-later = The card has now been declined for { $amount } ({ $reason }), and the amount is written off. Ask the customer for the money, less any refunds to that card.
 exception-gift-card-reclaimed = It loaded { $amount } onto the gift card ending in { $digits }. What is left of that is taken back. Until this is settled, so is any refund onto it, but no later load. If the customer pays, sell them the amount that was taken back on that gift card again, and record the rest as a pay-in.
+exception-load-restored = It had loaded { $amount } onto the gift card ending in { $digits }, which gets back what was taken from it. Refund only a pay-in, and nothing that was sold on that card again.
 exception-gift-card-taken = { $amount } has been taken back from the gift card ending in { $digits }.
 exception-gift-card-restored = { $amount } has gone back onto the gift card ending in { $digits }, so do not refund that part.
 exception-unpaid-in-exchange = A later exchange moved { $paid } of it onto the gift card ending in { $digits }. That is not taken back, so check the gift card’s balance.

@@ -993,6 +993,7 @@ exception-refund-may-be-paid = Un datáfono ya había reembolsado { $amount } a 
 exception-returned-after-decline = El ticket { $receipt } devolvió artículos cuya tarjeta fue rechazada, así que no se pagó nada a esa tarjeta. Si el cliente ya había pagado de otro modo, páguele { $amount } como salida de caja, si aún no se hizo.
 exception-declined-later = Ahora la tarjeta se rechazó por { $amount } ({ $reason }), y el importe se dio por perdido. Pida el dinero al cliente, menos los reembolsos a esa tarjeta.
 exception-gift-card-reclaimed = Con ese pago se cargaron { $amount } en la tarjeta regalo terminada en { $digits }. Se retira lo que quede. Hasta que esto se resuelva, también cualquier reembolso a ella, pero ninguna recarga posterior. Si el cliente paga, véndale de nuevo el importe retirado en esa tarjeta y registre el resto como entrada de caja.
+exception-load-restored = Había cargado { $amount } en la tarjeta regalo terminada en { $digits }, que recupera lo que se le retiró. Reembolse solo una entrada de caja, y nada que se haya vendido de nuevo en esa tarjeta.
 exception-gift-card-taken = Se retiraron { $amount } de la tarjeta regalo terminada en { $digits }.
 exception-gift-card-restored = Se repusieron { $amount } en la tarjeta regalo terminada en { $digits }, así que no reembolse esa parte.
 exception-unpaid-in-exchange = En un cambio posterior, { $paid } de ese pago pasaron a la tarjeta regalo terminada en { $digits }. No se retiran, así que compruebe el saldo de la tarjeta.

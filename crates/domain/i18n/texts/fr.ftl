@@ -993,6 +993,7 @@ exception-refund-may-be-paid = Un terminal avait déjà remboursé { $amount } s
 exception-returned-after-decline = Le ticket { $receipt } a repris des articles dont la carte avait été refusée : rien n’a donc été versé sur cette carte. Si le client avait payé autrement depuis, versez-lui { $amount } en sortie de caisse, si ce n’est pas fait.
 exception-declined-later = La carte a maintenant été refusée pour { $amount } ({ $reason }), et le montant est passé en perte. Demandez l'argent au client, moins les remboursements sur cette carte.
 exception-gift-card-reclaimed = Ce paiement a chargé { $amount } sur la carte cadeau se terminant par { $digits }. Ce qu’il en reste est repris. Tant que ce cas n’est pas réglé, tout remboursement sur cette carte l’est aussi, mais aucune recharge ultérieure. Si le client paie, revendez-lui le montant repris sur cette carte, et saisissez le reste en entrée de caisse.
+exception-load-restored = Il avait chargé { $amount } sur la carte cadeau se terminant par { $digits }, qui récupère ce qui a été repris. Ne remboursez qu’une entrée de caisse, et rien de ce qui a été revendu sur cette carte.
 exception-gift-card-taken = { $amount } ont été repris sur la carte cadeau se terminant par { $digits }.
 exception-gift-card-restored = { $amount } ont été remis sur la carte cadeau se terminant par { $digits } : ne remboursez pas cette partie.
 exception-unpaid-in-exchange = Un échange ultérieur en a transféré { $paid } sur la carte cadeau se terminant par { $digits }. Ce montant n’est pas repris : vérifiez le solde de la carte.

@@ -75,6 +75,12 @@ impl OfflineCardRecord {
         claims
     }
 
+    /// Returns the part of the loss that no gift card is charged with.
+    fn unclaimed_minor(&self) -> i64 {
+        let claimed = self.claims().into_iter().map(|(_, minor)| minor);
+        claimed.fold(self.lost_minor(), i64::saturating_sub)
+    }
+
     fn unrefunded_minor(&self) -> i64 {
         let accepted = self.payment.card.approval.amount.minor();
         accepted.saturating_sub(self.refunded_minor).max(0)
@@ -110,7 +116,17 @@ impl OfflineCardRecord {
             CardOutcome::Approved {
                 amount: charged, ..
             } if is_lost => exception::ChargedLess { charged, amount }.note(),
-            CardOutcome::Approved { .. } if was_lost => exception::ChargedOnRetry { amount }.note(),
+            CardOutcome::Approved { .. } if was_lost => {
+                let loads = self.loads.iter().map(|(number, minor)| {
+                    let amount = Money::from_minor(*minor, amount.currency());
+                    let digits = number.last_four();
+                    exception::LoadRestored { amount, digits }.note()
+                });
+                loads.fold(
+                    exception::ChargedOnRetry { amount }.note(),
+                    Note::followed_by,
+                )
+            }
             _ => return None,
         };
 
@@ -216,11 +232,15 @@ impl Rules<'_> {
             if let Some(reference) = sold.offline.get(&source.tender)
                 && let Some(mut record) = self.view().offline_card(reference)?
             {
+                let before_minor = record.unclaimed_minor();
                 record.refunded_minor = refunded_minor;
                 self.put_offline_card(&record)?;
 
-                if record.is_declined() && !receipt.voids_duplicate() {
-                    self.report_unpaid_return(entry, receipt, reference, card.approval.amount)?;
+                // A customer who has paid for a gift card since has had that part loaded again.
+                let minor = before_minor.saturating_sub(record.unclaimed_minor());
+                if minor > 0 && !receipt.voids_duplicate() {
+                    let amount = Money::from_minor(minor, receipt.change.currency());
+                    self.report_unpaid_return(entry, receipt, reference, amount)?;
                 }
                 if record.unrefunded_minor() == 0 && record.sent_back_note().is_none() {
                     let settlement =
@@ -459,7 +479,7 @@ impl Rules<'_> {
         for (number, minor) in record.claims() {
             *changes.entry(number).or_default() += minor;
         }
-        for (number, minor) in changes {
+        for (number, minor) in changes.into_iter().filter(|(_, minor)| *minor != 0) {
             self.claim_gift_card(number, minor, &record.payment)?;
         }
 

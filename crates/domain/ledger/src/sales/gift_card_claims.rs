@@ -26,7 +26,7 @@ pub struct GiftCardClaim {
     pub taken_minor: i64,
     /// The Unix millisecond of the latest payment that the claim is for.
     pub paid_ms: u64,
-    /// The merchant reference of that payment.
+    /// The merchant reference of the payment that last changed the claim.
     reference: String,
 }
 
@@ -82,10 +82,8 @@ impl Rules<'_> {
                 accumulate(limit, minor.max(0));
             }
 
-            if payment.at.unix_ms >= claim.paid_ms {
-                claim.paid_ms = payment.at.unix_ms;
-                claim.reference.clone_from(&payment.card.reference);
-            }
+            claim.paid_ms = claim.paid_ms.max(payment.at.unix_ms);
+            claim.reference.clone_from(&payment.card.reference);
         })
     }
 

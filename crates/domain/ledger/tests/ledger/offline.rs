@@ -347,12 +347,7 @@ fn a_return_after_a_decline_is_reported_if_the_customer_may_have_paid_since() {
 #[test]
 fn a_declined_load_is_taken_back_without_touching_later_loads() {
     let gift_card = model::gift_card_key(&"60001234".into());
-    let mut bought = offline_receipt();
-    bought.lines[0].detail.gift_card = Some("60001234".into());
-    let mut funds = offline_receipt().payments();
-    funds[0].line = Some(bought.lines[0].number);
-    bought.detail.funding = Some(funds);
-    let payment = bought.offline_card_payments().next().unwrap();
+    let (bought, payment) = offline_load(1);
 
     // `s` spends 1.00, `d` is the decline, `r` takes what is due, `l` loads 5.00 for cash, and `a` is an approval.
     // `b` refunds 1.00 onto the card, and `m` is a manager's settlement.
@@ -408,5 +403,48 @@ fn a_declined_load_is_taken_back_without_touching_later_loads() {
         assert_eq!(found, Some(balance), "{steps}");
         let message = store.exception_list().pop().unwrap().message.to_string();
         assert!(message.contains(said), "{steps}: {message}");
+    }
+}
+
+/// Returns an offline payment of 1.98 that loads the gift card ending in 1234, and its receipt.
+fn offline_load(number: u64) -> (Receipt, OfflineCardPayment) {
+    let mut bought = offline_receipt();
+    bought.id = format!("1-{number:06}").as_str().into();
+    bought.cart.number = number;
+    bought.tenders[0].card_mut().unwrap().reference = format!("R{number}");
+
+    let mut funds = bought.payments();
+    funds[0].line = Some(bought.lines[0].number);
+    bought.detail.funding = Some(funds);
+    bought.lines[0].detail.gift_card = Some("60001234".into());
+
+    let payment = bought.offline_card_payments().next().unwrap();
+    (bought, payment)
+}
+
+#[test]
+fn no_exception_asks_to_pay_out_what_is_on_a_gift_card() {
+    for (at, is_voided) in itertools::iproduct!(0..2, [false, true]) {
+        let (mut store, mut a, mut b) = two_lanes();
+        let loads = [1, 2].map(offline_load);
+        for (number, (receipt, payment)) in (1..).zip(&loads) {
+            store.ingest_receipt(&mut a, receipt.clone());
+            store.ingest_event(&mut a, settled(payment, declined()));
+            store.settle('b', number);
+        }
+
+        let payment = &loads[at].1;
+        if is_voided {
+            store.ingest_receipt(&mut b, refund_of(payment, 198));
+        } else {
+            store.ingest_event(&mut b, settled(payment, approved(198)));
+        }
+
+        let open = open_exceptions(&store);
+        assert_eq!(open.len(), usize::from(!is_voided), "{open:?}");
+        assert!(
+            open.iter()
+                .all(|it| it.message.to_string().contains("Refund only a pay-in"))
+        );
     }
 }
