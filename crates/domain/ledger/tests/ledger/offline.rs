@@ -427,11 +427,12 @@ fn no_exception_asks_to_pay_out_what_is_on_a_gift_card() {
     for (at, is_voided) in itertools::iproduct!(0..2, [false, true]) {
         let (mut store, mut a, mut b) = two_lanes();
         let loads = [1, 2].map(offline_load);
-        for (number, (receipt, payment)) in (1..).zip(&loads) {
+        for (receipt, payment) in &loads {
             store.ingest_receipt(&mut a, receipt.clone());
             store.ingest_event(&mut a, settled(payment, declined()));
-            store.settle('b', number);
         }
+        store.settle('a', 1);
+        store.settle('a', 2);
 
         let payment = &loads[at].1;
         if is_voided {

@@ -8,9 +8,12 @@ use testkit::assert_refused;
 
 use crate::fixture::Lane;
 
+/// The unpaid tenders and the missing cash of a [`DuplicateReceipt`].
+type Unpaid<'a> = (&'a [u32], i64);
+
 fn void_second(
     lane: &Lane,
-    (unpaid, missing_cash_minor): (&[u32], i64),
+    (unpaid, missing_cash_minor): Unpaid<'_>,
 ) -> Result<Vec<Event>, Refusal> {
     let second = DuplicateReceipt {
         receipt: "3-000001".into(),
@@ -24,7 +27,7 @@ fn void_second(
 #[test]
 fn reverses_shared_tenders_and_credits_the_rest() {
     // The book costs 10.70.
-    let cases: [(&str, (&[u32], i64), i64); 7] = [
+    let cases: [(&str, Unpaid<'_>, i64); 7] = [
         ("with card / terminal approves", (&[1], 0), 0),
         ("with card / terminal approves", (&[], 0), 0),
         ("with card 4 / terminal approves / cash", (&[], 0), 670),
