@@ -93,6 +93,26 @@ impl OfflineCardRecord {
             .then(|| exception::RefundMayBePaid { amount }.note())
     }
 
+    /// Says what the customer is owed now that a declined payment has been charged after all.
+    fn retry_note(&self) -> Note {
+        let amount = self.payment.card.approval.amount;
+        let money = |minor| Money::from_minor(minor, amount.currency());
+        let mut message = exception::ChargedOnRetry { amount }.note();
+
+        let unpaid_minor = self.refunded_minor.saturating_sub(self.sent_back_minor);
+        if unpaid_minor > 0 {
+            let amount = money(unpaid_minor);
+            message = message.followed_by(exception::ReturnedUnpaid { amount }.note());
+        }
+
+        for (number, minor) in &self.loads {
+            let amount = money(*minor);
+            let digits = number.last_four();
+            message = message.followed_by(exception::LoadRestored { amount, digits }.note());
+        }
+        message
+    }
+
     /// Returns the exception message for the outcome, if a manager needs to act on it.
     pub(crate) fn note(&self, was_lost: bool) -> Option<Note> {
         let CardPayment {
@@ -116,17 +136,7 @@ impl OfflineCardRecord {
             CardOutcome::Approved {
                 amount: charged, ..
             } if is_lost => exception::ChargedLess { charged, amount }.note(),
-            CardOutcome::Approved { .. } if was_lost => {
-                let loads = self.loads.iter().map(|(number, minor)| {
-                    let amount = Money::from_minor(*minor, amount.currency());
-                    let digits = number.last_four();
-                    exception::LoadRestored { amount, digits }.note()
-                });
-                loads.fold(
-                    exception::ChargedOnRetry { amount }.note(),
-                    Note::followed_by,
-                )
-            }
+            CardOutcome::Approved { .. } if was_lost => self.retry_note(),
             _ => return None,
         };
 
@@ -250,7 +260,7 @@ impl Rules<'_> {
             }
         }
 
-        self.track_credited_balances(receipt)?;
+        self.track_credited_balances(entry, receipt)?;
 
         // A payment that its lane knew to be over the limit has an exception of its own.
         let mut payments = receipt.offline_card_payments();
@@ -297,20 +307,31 @@ impl Rules<'_> {
         record.sent_back_minor = record.sent_back_minor.saturating_add(amount.minor());
         self.put_offline_card(&record)?;
 
-        let (Some(warning), Some(message)) = (record.sent_back_note(), record.note(false)) else {
-            return Ok(());
-        };
+        match record.sent_back_note() {
+            Some(warning) => self.report_news(entry, &record, warning),
+            None => Ok(()),
+        }
+    }
 
+    /// Adds `news` to a payment's open exception. If a manager has settled that, this raises a new one, which `record` must
+    /// include the news in.
+    fn report_news(&mut self, entry: &Entry, record: &OfflineCardRecord, news: Note) -> Result<()> {
         let reference = &record.payment.card.reference;
-        match self.view().open_unpaid_exception(reference)? {
-            Some(raised) => self.add_to_exception(raised, warning),
-            None => self.raise_conflict(ExceptionKind::CardUnpaid, reference, entry.id(), message),
+        if let Some(raised) = self.view().open_unpaid_exception(reference)? {
+            return self.add_to_exception(raised, news);
+        }
+
+        match record.note(false) {
+            Some(message) => {
+                self.raise_conflict(ExceptionKind::CardUnpaid, reference, entry.id(), message)
+            }
+            None => Ok(()),
         }
     }
 
     /// Records the account payments that offline payments have funded, and the gift cards that they have funded through an
     /// exchange.
-    fn track_credited_balances(&mut self, receipt: &Receipt) -> Result<()> {
+    fn track_credited_balances(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         for fund in receipt.detail.funding.iter().flatten() {
             let mut lines = receipt.lines.iter();
             let line = lines.find(|line| Some(line.number) == fund.line);
@@ -336,14 +357,14 @@ impl Rules<'_> {
 
             let sold = self.receipt_record(id)?;
             if let Some(reference) = sold.offline.get(&charge.source.tender) {
-                self.add_credited_balance(reference, note)?;
+                self.add_credited_balance(entry, reference, note)?;
             }
         }
         Ok(())
     }
 
     /// Adds a balance to a payment's record, and to its exception if the payment has already been declined.
-    fn add_credited_balance(&mut self, reference: &str, note: Note) -> Result<()> {
+    fn add_credited_balance(&mut self, entry: &Entry, reference: &str, note: Note) -> Result<()> {
         let Some(mut record) = self.view().offline_card(reference)? else {
             return Ok(());
         };
@@ -353,15 +374,7 @@ impl Rules<'_> {
             return Ok(());
         }
 
-        let subject = Subject::of(reference);
-        let exceptions = self.view().exception_list()?;
-        let latest = exceptions
-            .iter()
-            .rfind(|raised| raised.kind == ExceptionKind::CardUnpaid && raised.subject == subject);
-        match latest {
-            Some(raised) => self.add_to_exception(raised.number, note),
-            None => Ok(()),
-        }
+        self.report_news(entry, &record, note)
     }
 
     /// Returns the message about the exposure, if that exceeds the store's current limit.

@@ -263,13 +263,18 @@ fn a_decline_names_the_account_and_the_exchanged_gift_card_that_it_paid_for() {
             "1.98 of it onto the gift card ending in 1234",
         ),
     ] {
-        for position in 0..=receipts.len() {
+        for (position, is_settled) in itertools::iproduct!(0..=receipts.len(), [false, true]) {
             let mut facts = Vec::from_iter(receipts.iter().cloned().map(completed_fact));
             facts.insert(position, register_fact(settled(&payment, declined())));
 
             let (mut store, mut a, _) = two_lanes();
-            for fact in facts {
+            for (at, fact) in facts.into_iter().enumerate() {
                 store.ingest_fact(&mut a, fact);
+
+                // A manager who has settled the decline must still hear of a balance that comes later.
+                if is_settled && at == position && at < receipts.len() {
+                    store.settle('b', 1);
+                }
             }
 
             assert_eq!(open_kinds(&store), [ExceptionKind::CardUnpaid]);
@@ -443,9 +448,26 @@ fn no_exception_asks_to_pay_out_what_is_on_a_gift_card() {
 
         let open = open_exceptions(&store);
         assert_eq!(open.len(), usize::from(!is_voided), "{open:?}");
-        assert!(
-            open.iter()
-                .all(|it| it.message.to_string().contains("Refund only a pay-in"))
-        );
+        assert!(open.iter().all(|it| {
+            it.message
+                .to_string()
+                .contains("do not refund what was sold")
+        }));
     }
+}
+
+#[test]
+fn a_late_approval_names_the_returns_that_paid_nothing() {
+    let (mut store, mut a, mut b) = two_lanes();
+    let receipt = offline_receipt();
+    let payment = receipt.offline_card_payments().next().unwrap();
+
+    store.ingest_receipt(&mut a, receipt);
+    store.ingest_event(&mut a, settled(&payment, declined()));
+    store.ingest_receipt(&mut b, refund_of(&payment, 50));
+    store.ingest_event(&mut a, settled(&payment, approved(198)));
+
+    assert_eq!(open_kinds(&store), [ExceptionKind::CardUnpaid]);
+    let message = open_exceptions(&store)[0].message.to_string();
+    assert!(message.contains("0.50 paid nothing"), "{message}");
 }
