@@ -66,7 +66,16 @@ pub(crate) struct Ending {
     pub turn: u32,
     pub lane: LaneId,
     pub tenders: Vec<Tender>,
-    pub is_void: bool,
+    pub kind: EndingKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) enum EndingKind {
+    Completed,
+    Voided,
+    Surrendered,
+    /// The copy was put on hold after it had been taken over. Whichever lane recalls it will end it again.
+    Held,
 }
 
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -263,6 +272,13 @@ impl Contest {
     }
 
     pub fn add_ending(&mut self, ending: Ending) {
+        let mut earlier = self.endings.iter();
+        if let Some(at) =
+            earlier.position(|it| (it.turn, it.kind) == (ending.turn, EndingKind::Held))
+        {
+            self.endings.remove(at);
+        }
+
         self.add_charges(ending.lane, &ending.tenders);
         self.endings.push(ending);
     }
@@ -564,7 +580,10 @@ impl Contest {
         });
 
         let uncounted = self.uncounted().0.into_iter();
-        let mut voids = self.endings.iter().filter(|it| it.is_void);
+        let mut voids = self
+            .endings
+            .iter()
+            .filter(|it| it.kind == EndingKind::Voided);
         Some(Difference {
             overpaid_minor,
             returned_minor: if overpaid_minor > 0 {

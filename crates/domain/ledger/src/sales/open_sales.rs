@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::sales::abandoned_cards::{request_note, transaction_note};
-use crate::sales::contest::Ending;
+use crate::sales::contest::{Ending, EndingKind};
 use crate::sales::finished::FinishedRecord;
 use crate::sales::takeovers::Cause;
 use crate::state::store::encode;
@@ -202,20 +202,17 @@ impl Rules<'_> {
                 self.record_finished_sale(entry, receipt, open.take())?
             }
             Event::Sale(SaleEvent::Surrendered { open: cart, at, .. }) => {
-                let ending = Ending {
-                    turn: cart.takeovers,
-                    lane: entry.lane,
-                    tenders: cart.tenders.clone(),
-                    is_void: false,
-                };
-                let by = entry.id();
-                self.record_ending(cart.id, ending, Cause { by, at: *at })?;
+                self.record_given_up(entry, cart, EndingKind::Surrendered, *at)?;
                 open = None;
             }
             Event::Sale(SaleEvent::CartVoided { cart, at, .. }) => {
                 self.record_voided_sale(entry, *cart, open.take(), *at)?
             }
-            Event::Sale(SaleEvent::Suspended { .. }) => open = None,
+            Event::Sale(SaleEvent::Suspended { open: cart, at, .. }) => {
+                if open.take().is_some_and(|open| open.is_taken_over) {
+                    self.record_given_up(entry, cart, EndingKind::Held, *at)?;
+                }
+            }
             _ if self.view().closes_cart(open.as_ref(), event)? => open = None,
             _ => {}
         }
@@ -296,6 +293,24 @@ impl Rules<'_> {
         self.settle_stranded(lane, entry)
     }
 
+    /// Records the last state of a copy that can no longer be completed, because it was taken over.
+    fn record_given_up(
+        &mut self,
+        entry: &Entry,
+        cart: &Cart,
+        kind: EndingKind,
+        at: LocalTime,
+    ) -> Result<()> {
+        let ending = Ending {
+            turn: cart.takeovers,
+            lane: entry.lane,
+            tenders: cart.tenders.clone(),
+            kind,
+        };
+        let by = entry.id();
+        self.record_ending(cart.id, ending, Cause { by, at })
+    }
+
     /// Records that a sale was voided. Another lane may have completed it, or may yet take over a stale copy with its
     /// payments.
     fn record_voided_sale(
@@ -315,7 +330,7 @@ impl Rules<'_> {
                 turn: open.takeovers,
                 lane: entry.lane,
                 tenders: Vec::new(),
-                is_void: true,
+                kind: EndingKind::Voided,
             };
             let by = entry.id();
             return self.record_ending(cart, ending, Cause { by, at });

@@ -15,8 +15,8 @@ use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
 use crate::sales::contest::{
-    Completion, Contest, Difference, Ending, PaybackOutcome, Place, Recall, Takeover, is_charge,
-    net_tenders, taken_back,
+    Completion, Contest, Difference, Ending, EndingKind, PaybackOutcome, Place, Recall, Takeover,
+    is_charge, net_tenders, taken_back,
 };
 use crate::sales::finished::{FinishedRecord, cart_key};
 use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Subject, Table};
@@ -160,7 +160,7 @@ impl Rules<'_> {
                 turn: 0,
                 lane,
                 tenders: Vec::new(),
-                is_void: true,
+                kind: EndingKind::Voided,
             });
         }
         self.assess_contest(cart, contest, cause)?;
@@ -195,7 +195,7 @@ impl Rules<'_> {
             turn,
             lane,
             tenders: tenders.clone(),
-            is_void: false,
+            kind: EndingKind::Completed,
         });
 
         // A sealed first receipt is reviewed after later ones have been applied.

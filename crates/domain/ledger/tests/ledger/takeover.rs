@@ -1064,3 +1064,17 @@ fn an_order_that_is_recalled_twice_says_what_is_owed_in_any_order() {
         }
     }
 }
+
+#[test]
+fn a_deposit_on_a_copy_that_was_taken_over_is_reported_once() {
+    let mut sale = Sale::from_steps("a resumes / b takes / b voids");
+    sale.write(0, held("S1-2", cart(0, "$")));
+    assert!(messages(&sale).contains("The store owes the customer 5.00"));
+
+    sale.write(0, resumed("S1-2".to_owned(), cart(0, "$"), None));
+    sale.step("a gives up:$");
+    assert_eq!(
+        sale.store.exception_kinds(),
+        [ExceptionKind::PaymentsDiffer]
+    );
+}
