@@ -77,7 +77,7 @@ fn a_decline_takes_back_what_the_gift_card_still_holds() {
     check("decline", [0, 0]);
     check("spend, decline", [0, 5000]);
     check("spend, decline, approve", [5000, 0]);
-    check("spend, decline, load", [5000, 0]);
+    check("spend, decline, load", [10_000, 5000]);
 
     // Both sides of a partition take it back, or one spends it meanwhile.
     check("split, decline, b decline, join", [0, 0]);
