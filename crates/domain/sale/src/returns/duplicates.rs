@@ -103,8 +103,11 @@ fn ledger_only_reversals(
     for (number, tender) in (1..).zip(&receipt.tenders) {
         let is_balance = tender.kind().properties().location == TenderLocation::Ledger;
         // Once the void is applied, the store has this lane's terminal reverse a charge that only the duplicate has.
-        let is_reversible =
-            tender.card().is_some() && ctx.terminal.is_some() && !tender.amount().is_negative();
+        // That would also pay back any cash that the customer has left with.
+        let is_reversible = tender.card().is_some()
+            && ctx.terminal.is_some()
+            && !tender.amount().is_negative()
+            && tender.cash_back().is_none();
         if !is_balance && !is_reversible && !duplicate.unpaid.contains(&number) {
             continue;
         }
