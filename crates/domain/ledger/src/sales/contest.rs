@@ -410,6 +410,25 @@ impl Contest {
         self.completions.len() < 2
     }
 
+    /// Returns the cash back that lanes have handed over for a charge, beyond what the store has kept of that charge. Each
+    /// receipt hands it over, and only a void by hand collects it again.
+    fn unfunded_cash_back_minor(&self, charge: &Charge) -> i64 {
+        let approval = &charge.card.approval;
+        let Some(cash) = approval.cash_back else {
+            return 0;
+        };
+
+        let paid_out = self.completions.iter().filter(|completion| {
+            let is_collected = completion.void.as_ref().is_some_and(|it| it.is_by_hand);
+            let mut tenders = completion.tenders.iter();
+            !is_collected && tenders.any(|it| is_charge(it, &approval.transaction))
+        });
+        let times = paid_out
+            .count()
+            .saturating_sub(usize::from(!self.is_paid_back(charge)));
+        cash.minor().saturating_mul(times as i64)
+    }
+
     fn voids(&self) -> impl Iterator<Item = &Void> {
         self.completions.iter().filter_map(|it| it.void.as_ref())
     }
@@ -431,6 +450,14 @@ impl Contest {
             } else {
                 received.add(place, charge.minor);
             }
+        }
+
+        for charge in &self.charges {
+            let place = Place::Terminal(charge.card.terminal.clone());
+            received.add(
+                place,
+                self.unfunded_cash_back_minor(charge).saturating_neg(),
+            );
         }
 
         for void in self.voids().filter(|it| it.is_by_hand) {

@@ -27,11 +27,19 @@ pub struct Sale {
     journals: [Journal; 3],
 }
 
-/// Returns one tender of 5.00 per character. `$` is cash, `r` is an offline card payment, and any other
-/// letter is a card charge with that id.
+/// Returns one tender of 5.00 per character. `$` is cash, `r` is an offline card payment, `k` is a charge with 2.00
+/// of cash back, and any other letter is a card charge with that id.
 pub fn tenders(letters: &str) -> Vec<Tender> {
     let tender = |letter: char| match letter {
         '$' => Tender::Cash { amount: usd(500) },
+        'k' => {
+            let mut approval = approval(700, "k", false);
+            approval.cash_back = Some(usd(200));
+            Tender::Card {
+                amount: usd(500),
+                card: Box::new(card_payment(7, approval)),
+            }
+        }
         _ => Tender::Card {
             amount: usd(500),
             card: Box::new(card_payment(
@@ -1077,4 +1085,28 @@ fn a_deposit_on_a_copy_that_was_taken_over_is_reported_once() {
         sale.store.exception_kinds(),
         [ExceptionKind::PaymentsDiffer]
     );
+}
+
+#[test]
+fn cash_back_that_no_charge_has_paid_for_is_owed() {
+    let cases = [
+        ("b takes:k / b finishes:k$ / a gives up:k", None),
+        ("b takes:k / b finishes:k / a finishes:k", Some("2.00")),
+        (
+            "b takes:k / a reverses:k / a voids / b finishes:k",
+            Some("7.00"),
+        ),
+    ];
+    for (steps, owed) in cases {
+        let mut sale = Sale::from_steps(&format!("a resumes / {steps}"));
+        if open_kinds(&sale.store) == [ExceptionKind::FinishedTwice] {
+            sale.store.settle('c', 1);
+        }
+
+        let text = messages(&sale);
+        let is_right = owed.map_or(text.is_empty(), |owed| {
+            text.contains(&format!("The customer owes the store {owed}"))
+        });
+        assert!(is_right, "{steps}: {text}");
+    }
 }

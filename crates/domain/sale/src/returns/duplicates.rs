@@ -114,6 +114,10 @@ fn ledger_only_reversals(
 
         let mut refund = tender.clone().negated();
         if let Some(card) = refund.card_mut() {
+            // The customer has left with the cash back, so it does not return to the drawer.
+            if let Some(cash) = card.approval.cash_back.take() {
+                card.approval.amount -= cash;
+            }
             card.refund_of = Some(CardTenderRef {
                 receipt: receipt.id.clone(),
                 tender: number,

@@ -27,12 +27,13 @@ fn void_second(
 #[test]
 fn reverses_shared_tenders_and_credits_the_rest() {
     // The book costs 10.70.
-    let cases: [(&str, Unpaid<'_>, i64); 8] = [
+    let cases: [(&str, Unpaid<'_>, i64); 9] = [
         ("with card / terminal approves", (&[1], 0), 0),
         ("with card / terminal approves", (&[], 0), 0),
         ("with card 4 / terminal approves / cash", (&[], 0), 670),
         ("cash 4 / cash 20", (&[], 400), 670),
         ("with card / terminal gives 20", (&[], 0), 1070),
+        ("with card / terminal gives 20", (&[1], 0), 0),
         ("cash 20", (&[], 400), 670),
         ("with card 4 / terminal approves / cash", (&[1], 0), 670),
         (
