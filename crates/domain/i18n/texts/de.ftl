@@ -1010,6 +1010,7 @@ exception-collected-by-hand = Die Filialleitung hat eine frühere Ausnahme erled
 exception-also-paid-back = Die übernehmende Kasse hat ihn storniert, aber der Bon zählt. Den Bon nicht stornieren, das würde erneut auszahlen. Fand der Verkauf nicht statt, die Artikel gegen bar zurücknehmen, nichts auszahlen und den folgenden Betrag ignorieren.
 exception-sale-recalled = Zwei Kassen haben den geparkten Verkauf { $ticket } fortgesetzt. Es wird angenommen, dass die Ware nur einmal ausgegeben wurde.
 exception-already-returned = Rückgaben auf diese Bons haben aber schon { $amount } ausgezahlt. Den Teil abziehen, für den keine Ware zurückkam, und nur den Rest zahlen.
+exception-loaded-again = Weitere { $amount } gingen auf eine Geschenkkarte oder ein Kundenkonto und sind schon abgezogen.
 exception-paid-right = Der Kunde hat den richtigen Betrag gezahlt oder erhalten, es ist nichts offen.
 exception-paid-too-much = Das Geschäft schuldet dem Kunden { $amount }. Erst dies erledigen, was jede automatische Rücknahme stoppt, dann auszahlen.
 exception-paid-too-little = Der Kunde schuldet dem Geschäft { $amount }.

@@ -1041,6 +1041,7 @@ exception-collected-by-hand = A manager has settled an earlier exception, so thi
 exception-also-paid-back = The register that took it over has voided it, but the receipt stands. Do not void the receipt, which would pay again. If the sale did not take place, return its items for cash, hand nothing out, and ignore the next amount.
 exception-sale-recalled = Two registers recalled the held sale { $ticket }. This assumes that its items left the store only once.
 exception-already-returned = But returns on these receipts have already paid back { $amount }. Subtract any part of that for which no goods came back, and pay only the rest.
+exception-loaded-again = A further { $amount } has gone onto a gift card or an account, and is already subtracted.
 exception-paid-right = The customer has paid or received the right amount, so nothing is owed.
 exception-paid-too-much = The store owes the customer { $amount }. Settle this first, which stops any automatic reversal, and then pay them.
 exception-paid-too-little = The customer owes the store { $amount }.

@@ -1010,6 +1010,7 @@ exception-collected-by-hand = Un encargado resolvió una incidencia anterior, as
 exception-also-paid-back = La caja que la retomó la anuló, pero el ticket cuenta. No anule el ticket, porque pagaría otra vez. Si la venta no se hizo, devuelva sus artículos en efectivo, no entregue nada e ignore el importe siguiente.
 exception-sale-recalled = Dos cajas retomaron la venta aparcada { $ticket }. Se supone que sus artículos salieron de la tienda una sola vez.
 exception-already-returned = Pero las devoluciones de estos tickets ya pagaron { $amount }. Reste la parte por la que no volvió mercancía, y pague solo el resto.
+exception-loaded-again = Otros { $amount } fueron a una tarjeta regalo o a una cuenta, y ya están restados.
 exception-paid-right = El cliente pagó o recibió el importe correcto, así que no se debe nada.
 exception-paid-too-much = La tienda debe { $amount } al cliente. Resuelva esto primero, lo que detiene cualquier anulación automática, y luego páguele.
 exception-paid-too-little = El cliente debe { $amount } a la tienda.

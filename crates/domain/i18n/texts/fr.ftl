@@ -1010,6 +1010,7 @@ exception-collected-by-hand = Un responsable a réglé une anomalie antérieure 
 exception-also-paid-back = La caisse qui l’a reprise l’a annulée, mais le ticket compte. N’annulez pas le ticket, ce qui rembourserait de nouveau. Si la vente n’a pas eu lieu, faites un retour en espèces sans rien verser, et ignorez le montant suivant.
 exception-sale-recalled = Deux caisses ont repris la vente en attente { $ticket }. Ses articles sont supposés n’être sortis qu’une fois.
 exception-already-returned = Mais des retours sur ces tickets ont déjà remboursé { $amount }. Déduisez la part pour laquelle aucun article n’est revenu, et ne payez que le reste.
+exception-loaded-again = Un supplément de { $amount } a été versé sur une carte cadeau ou un compte, et est déjà déduit.
 exception-paid-right = Le client a payé ou reçu le bon montant : rien n’est dû.
 exception-paid-too-much = Le magasin doit { $amount } au client. Réglez d’abord ce cas, ce qui arrête toute annulation automatique, puis payez-le.
 exception-paid-too-little = Le client doit { $amount } au magasin.

@@ -83,6 +83,8 @@ pub(crate) struct Completion {
     pub id: ReceiptId,
     pub lane: LaneId,
     pub total_minor: i64,
+    /// The part of the total that went onto gift cards and accounts. Unlike the goods, each receipt really gives that.
+    pub loaded_minor: i64,
     /// See [`net_tenders`].
     pub tenders: Vec<Tender>,
     pub is_voidable: bool,
@@ -588,6 +590,7 @@ impl Contest {
                 let counted = self.counted().into_iter();
                 let from_balances = total(counted.filter(|it| !moves_money(it)));
                 kept.map_or(0, |it| it.total_minor)
+                    .saturating_add(self.loaded_again_minor())
                     .saturating_sub(from_balances)
             }
             [open] if open.is_known && self.completions.is_empty() => {
@@ -622,6 +625,17 @@ impl Contest {
             unanswered_minor: total(unanswered.into_iter().map(|it| it.0)).saturating_neg(),
             is_also_voided: kept.is_some() && voids.any(|it| self.takeover(it.turn).is_none()),
         })
+    }
+
+    /// Returns what the standing duplicates have added to gift cards and accounts.
+    pub fn loaded_again_minor(&self) -> i64 {
+        let kept = self.kept_receipt().map(|it| &it.id);
+        let standing = self.completions.iter().filter(|it| it.void.is_none());
+
+        let duplicates = standing.filter(|it| Some(&it.id) != kept);
+        duplicates
+            .map(|it| it.loaded_minor)
+            .fold(0, i64::saturating_add)
     }
 
     /// Returns what the store still owes the customer.

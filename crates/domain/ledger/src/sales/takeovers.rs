@@ -208,10 +208,15 @@ impl Rules<'_> {
         };
 
         let total = receipt.totals.total;
+        let loads = receipt
+            .lines
+            .iter()
+            .filter_map(model::Line::balance_posting);
         let completion = Completion {
             id: receipt.id.clone(),
             lane,
             total_minor: total.minor(),
+            loaded_minor: loads.map(|it| it.amount).fold(0, i64::saturating_add),
             tenders,
             is_voidable: !receipt.is_void_or_return() && !total.is_negative(),
             void: None,
@@ -513,6 +518,10 @@ fn difference_note(contest: &Contest, difference: &Difference, currency: Currenc
     for completion in contest.completions.iter().filter(|it| it.void.is_none()) {
         let receipt = &completion.id;
         notes.push(exception::SaleOnReceipt { receipt }.note());
+    }
+    if let minor @ 1.. = contest.loaded_again_minor() {
+        let amount = money(minor);
+        notes.push(exception::LoadedAgain { amount }.note());
     }
 
     let amount = money(contest.paid_by_hand_minor);

@@ -1110,3 +1110,23 @@ fn cash_back_that_no_charge_has_paid_for_is_owed() {
         assert!(is_right, "{steps}: {text}");
     }
 }
+
+#[test]
+fn a_gift_card_that_two_standing_receipts_have_loaded_is_not_owed_again() {
+    let mut sale = Sale::from_steps("b takes");
+    for lane in [1, 0] {
+        let lines = [("milk", 1000, 600), ("card", 1000, 400)];
+        let mut both = Receipt {
+            id: format!("{}-1", lane + 1).as_str().into(),
+            tenders: tenders("$$"),
+            change: usd(0),
+            ..receipt(cart(0, "").id, DAY, &lines)
+        };
+        both.lines[1].detail.gift_card = Some("7".into());
+        sale.write(lane, completed(both));
+    }
+
+    sale.store.settle('c', 1);
+    let text = messages(&sale);
+    assert!(text.contains("The store owes the customer 6.00"), "{text}");
+}
