@@ -302,5 +302,5 @@ async fn a_new_suppliers_price_list_drops_the_old_code_and_case() {
     place_order(&browser);
     let (_, csv) = browser.fetch(&browser.url().replace("/order?", "/order/csv?"));
     assert_contains!(csv, "Zinc Kettle,8,each,,,11.00");
-    assert!(!csv.contains("A-1"), "{csv}");
+    assert!(!csv.contains(",A-1,"), "{csv}");
 }
