@@ -293,18 +293,24 @@ impl Rules<'_> {
         self.raise_for_entry(ExceptionKind::CardUnpaid, entry, message)
     }
 
-    /// Records that a terminal has approved a refund of `source`, if that is an offline payment. The refund may have been on
-    /// its way while the payment was declined.
+    /// Records that a terminal has approved a refund of `source`. If that is an offline payment, the refund may have been
+    /// on its way while the payment was declined.
     pub fn record_sent_refund(
         &mut self,
         entry: &Entry,
         source: &CardTenderRef,
         amount: Money,
     ) -> Result<()> {
+        let mut sold = self.receipt_record(&source.receipt)?;
+        let sum = sold.sent_back_minor.entry(source.tender).or_default();
+        *sum = sum.saturating_add(amount.minor());
+        let sent_back_minor = *sum;
+        self.put_receipt_record(&source.receipt, &sold)?;
+
         let Some(mut record) = self.view().offline_card_of(source)? else {
             return Ok(());
         };
-        record.sent_back_minor = record.sent_back_minor.saturating_add(amount.minor());
+        record.sent_back_minor = sent_back_minor;
         self.put_offline_card(&record)?;
 
         match record.sent_back_note() {
@@ -458,7 +464,7 @@ impl Rules<'_> {
             payment: payment.clone(),
             outcome: None,
             refunded_minor: *sold.refunded_minor.get(&source.tender).unwrap_or(&0),
-            sent_back_minor: 0,
+            sent_back_minor: *sold.sent_back_minor.get(&source.tender).unwrap_or(&0),
             loads: Vec::new(),
             credited: Vec::new(),
         };

@@ -136,6 +136,9 @@ pub struct ReceiptRecord {
     /// The amounts that were refunded to cards, by tender number.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refunded_minor: BTreeMap<u32, i64>,
+    /// The refunds that terminals have approved, by tender number. They can precede the receipt in a replay.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub sent_back_minor: BTreeMap<u32, i64>,
     /// The corrections of the receipt's payment types, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub corrections: Vec<model::TenderCorrection>,

@@ -309,13 +309,13 @@ fn a_refund_that_went_through_before_a_decline_is_reported_in_any_order() {
     };
 
     let facts = [
+        completed_fact(receipt.clone()),
         register_fact(crate::common::card_responded(&request, response, true)),
         completed_fact(refund_of(&payment, 198)),
         register_fact(settled(&payment, declined())),
     ];
     for order in itertools::Itertools::permutations(0..facts.len(), facts.len()) {
         let (mut store, mut a, _) = two_lanes();
-        store.ingest_receipt(&mut a, receipt.clone());
         for at in &order {
             store.ingest_fact(&mut a, facts[*at].clone());
         }
