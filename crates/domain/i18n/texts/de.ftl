@@ -917,6 +917,7 @@ exception-returned-over-limit = { $amount } wurden ohne Bon an { $person } am { 
 exception-returned-twice = Von Zeile { $line } des Bons { $receipt } kam mehr zurück, als verkauft wurde; zuletzt an Kasse { $lane }. Prüfen, wer das Geld bekommen hat.
 exception-refunded-twice = Auf eine Zahlung des Bons { $receipt } wurden { $amount } mehr erstattet, als so bezahlt wurde; zuletzt an Kasse { $lane }. Prüfen, wer das Geld bekommen hat.
 exception-refunded-on = Zuletzt wurden { $amount } mit Bon { $receipt } erstattet.
+exception-tip-refunded-twice = Die Stornos haben außerdem { $amount } zu viel an Trinkgeld und Aufschlägen erstattet.
 exception-also-used = Auch Bon { $receipt } hat das genutzt. Jeder der beiden kann der falsche sein.
 exception-account-erased = Bon { $receipt } bucht { $amount } auf das Konto eines gelöschten Kunden. Persönlich mit ihm abrechnen.
 exception-debtor-erased = Kunde { $customer } wurde mit einem Kontosaldo von { $amount } gelöscht, der beim Löschen nicht bekannt war. Der Saldo ist abgeschrieben. Persönlich mit ihm abrechnen.

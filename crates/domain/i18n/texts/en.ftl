@@ -944,6 +944,7 @@ exception-returned-over-limit = { $amount } was refunded without a receipt to { 
 exception-returned-twice = More of line { $line } of receipt { $receipt } was returned than was sold. The last return was at register { $lane }. Check who received the money.
 exception-refunded-twice = { $amount } more of a payment on receipt { $receipt } was refunded than was paid that way. The last return was at register { $lane }. Check who received the money.
 exception-refunded-on = The last refund was { $amount }, on receipt { $receipt }.
+exception-tip-refunded-twice = The voids also paid back { $amount } too much in tips and surcharges.
 exception-also-used = It was also used on receipt { $receipt }, and either one may be the wrong one.
 exception-account-erased = Receipt { $receipt } posts { $amount } to the account of a deleted customer. Settle it with them in person.
 exception-debtor-erased = Customer { $customer } was deleted with a balance of { $amount } on their account, which was not known where they were deleted. The balance is written off. Settle it with them in person.

@@ -917,6 +917,7 @@ exception-returned-over-limit = Se devolvieron { $amount } sin ticket a { $perso
 exception-returned-twice = De la línea { $line } del ticket { $receipt } se devolvió más de lo vendido; lo último en la caja { $lane }. Compruebe quién recibió el dinero.
 exception-refunded-twice = De un pago del ticket { $receipt } se reembolsaron { $amount } de más; lo último en la caja { $lane }. Compruebe quién recibió el dinero.
 exception-refunded-on = El último reembolso fue de { $amount }, en el ticket { $receipt }.
+exception-tip-refunded-twice = Las anulaciones también reembolsaron { $amount } de más en propinas y recargos.
 exception-also-used = También se usó en el ticket { $receipt }, y cualquiera de los dos puede ser el incorrecto.
 exception-account-erased = El ticket { $receipt } anota { $amount } en la cuenta de un cliente que fue borrado. Arréglelo con él en persona.
 exception-debtor-erased = El cliente { $customer } se borró con un saldo de { $amount } en su cuenta, que no se conocía al borrarlo. El saldo se ha dado de baja. Arréglelo con él en persona.

@@ -917,6 +917,7 @@ exception-returned-over-limit = { $amount } ont été remboursés sans ticket à
 exception-returned-twice = De la ligne { $line } du ticket { $receipt }, il est revenu plus que ce qui a été vendu ; en dernier à la caisse { $lane }. Vérifiez qui a reçu l'argent.
 exception-refunded-twice = Un paiement du ticket { $receipt } a été remboursé de { $amount } de trop ; en dernier à la caisse { $lane }. Vérifiez qui a reçu l'argent.
 exception-refunded-on = Le dernier remboursement était de { $amount }, sur le ticket { $receipt }.
+exception-tip-refunded-twice = Les annulations ont aussi remboursé { $amount } de trop en pourboires et suppléments.
 exception-also-used = Le ticket { $receipt } l'a aussi utilisé, et chacun des deux peut être en cause.
 exception-account-erased = Le ticket { $receipt } porte { $amount } au compte d'un client qui a été effacé. Réglez cela directement avec lui.
 exception-debtor-erased = Le client { $customer } a été effacé avec un solde de { $amount } sur son compte, inconnu au moment de l'effacement. Le solde est passé en perte. Réglez cela directement avec lui.

@@ -422,6 +422,13 @@ impl Tender {
         (extra > 0).then(|| Money::from_minor(extra * amount.minor().signum(), amount.currency()))
     }
 
+    /// Returns a card's tip and surcharge in minor units. A void pays them back, but a return does not.
+    pub fn extras_minor(&self) -> i64 {
+        let extras = [self.card().and_then(CardPayment::tip), self.surcharge()];
+        let amounts = extras.into_iter().flatten().map(Money::minor);
+        amounts.fold(0, i64::saturating_add)
+    }
+
     pub fn kind(&self) -> TenderKind {
         match self {
             Tender::Cash { .. } => TenderKind::Cash,

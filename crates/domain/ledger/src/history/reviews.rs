@@ -112,7 +112,7 @@ impl Rules<'_> {
             } => {
                 self.reverse_benefits(receipt, &before, &after)?;
                 if after.over_returned_lines(receipt).contains(&line) {
-                    self.report_over_return(by, &receipt.id, line, Some(refund))?;
+                    self.report_over_return(by, receipt, &after, line, Some(refund))?;
                 }
                 Ok(())
             }

@@ -20,6 +20,19 @@ pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
     [customer_prefix(customer).as_slice(), item.0.as_bytes()].concat()
 }
 
+/// Returns a sentence about the tips and surcharges that several voids of a receipt have paid back, if there are any.
+fn extras_refunded_again(receipt: &Receipt, record: &ReceiptRecord) -> Option<Note> {
+    let excess = (1..).zip(&receipt.tenders).filter_map(|(number, tender)| {
+        let charged = tender.card()?.approval.amount.minor();
+        let times = record.refunded_minor.get(&number)?.checked_div(charged)?;
+        Some(tender.extras_minor().saturating_mul(times.max(1) - 1))
+    });
+
+    let minor = excess.fold(0, i64::saturating_add);
+    let amount = Money::from_minor(minor, receipt.change.currency());
+    (minor > 0).then(|| exception::TipRefundedTwice { amount }.note())
+}
+
 impl Rules<'_> {
     /// Indexes a receipt and applies its returns, refunds and single-use codes. `global` is the global
     /// sequence number of its entry.
@@ -86,7 +99,7 @@ impl Rules<'_> {
         for line in over {
             let price = receipt.line_price(line);
             let sold_for = price.map(|amount| exception::LineSoldFor { amount }.note());
-            self.report_over_return(by, &receipt.id, line, sold_for)?;
+            self.report_over_return(by, receipt, &record, line, sold_for)?;
         }
         self.check_funding(by, receipt, &Portion::default(), &record)?;
         Ok(record)
@@ -387,7 +400,8 @@ impl Rules<'_> {
     pub fn report_over_return(
         &mut self,
         (lane, seq): Culprit,
-        id: &str,
+        receipt: &Receipt,
+        record: &ReceiptRecord,
         line: u32,
         amount: Option<Note>,
     ) -> Result<()> {
@@ -395,14 +409,21 @@ impl Rules<'_> {
             return Ok(());
         }
 
+        let id = receipt.id.as_str();
         self.mark_paid_back_twice(id)?;
+
+        // A second void has an exception for every line. Only the first one names the tip.
+        let is_first = receipt.lines.first().is_some_and(|it| it.number == line);
+        let extras = extras_refunded_again(receipt, record).filter(|_| is_first);
+
         let line = line + u32::from(failpoints::is("exception-names-another-line"));
         let twice = exception::ReturnedTwice {
             line,
             receipt: id,
             lane: self.lane_number(lane)?,
         };
-        let message = amount.into_iter().fold(twice.note(), Note::followed_by);
+        let details = amount.into_iter().chain(extras);
+        let message = details.fold(twice.note(), Note::followed_by);
         self.raise_conflict(
             ExceptionKind::ReturnedTwice,
             (id, line),

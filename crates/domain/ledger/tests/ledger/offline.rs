@@ -327,6 +327,47 @@ fn a_refund_that_went_through_before_a_decline_is_reported_in_any_order() {
 }
 
 #[test]
+fn a_tip_that_two_voids_paid_back_is_reported_in_any_order() {
+    let tipped = |id: &str| CardApproval {
+        tip: Some(usd(50)),
+        ..approval(248, id, false)
+    };
+    let card = |amount, card| Tender::Card {
+        amount: usd(amount),
+        card: Box::new(card),
+    };
+    let void = |id: &str| {
+        let refund = CardPayment {
+            refund_of: Some(model::CardTenderRef {
+                receipt: "1-000001".into(),
+                tender: 1,
+            }),
+            ..card_payment(8, tipped(id))
+        };
+        let mut void = crate::returns::return_receipt(id, 2000, true);
+        let amount = usd(198) + void.totals.total;
+        void.tenders = vec![card(-198, refund), Tender::Cash { amount }];
+        void.change = usd(0);
+        void
+    };
+
+    let sale = paid_with(sold("1-000001"), card(198, card_payment(7, tipped("T7"))));
+    let receipts = [sale, void("2-000001"), void("3-000001")];
+    for order in itertools::Itertools::permutations(0..receipts.len(), receipts.len()) {
+        let (mut store, mut a, _) = two_lanes();
+        for at in &order {
+            store.ingest_receipt(&mut a, receipts[*at].clone());
+        }
+
+        let message = open_exceptions(&store)[0].message.to_string();
+        assert!(
+            message.contains("0.50 too much in tips"),
+            "{order:?}: {message}"
+        );
+    }
+}
+
+#[test]
 fn a_return_after_a_decline_is_reported_if_the_customer_may_have_paid_since() {
     for is_settled in [false, true] {
         let (mut store, mut a, mut b) = two_lanes();

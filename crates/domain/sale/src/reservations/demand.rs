@@ -36,10 +36,14 @@ pub(crate) fn demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
     let lines = cart
         .live_lines()
         .flat_map(|line| line_demands(line, &cart.day));
-    let voided = cart
-        .voids
-        .iter()
-        .map(|of| Demand::new(LimitedResource::Refund(of.receipt.clone()), 1, 0));
+    let voided = cart.voids.iter().map(|of| {
+        let sold = ctx.live.receipt(&of.receipt);
+        let tenders = sold.iter().flat_map(|sold| &sold.receipt.tenders);
+        let extras = tenders
+            .map(Tender::extras_minor)
+            .fold(0, i64::saturating_add);
+        Demand::new(LimitedResource::Refund(of.receipt.clone()), 1, extras)
+    });
 
     for more in tenders
         .chain(lines)
