@@ -79,8 +79,8 @@ impl Decider<'_> {
             "a sale has one card request in flight at a time"
         );
 
-        if self.register.cart.as_ref().is_some_and(voids::can_continue) {
-            return self.next_void_step();
+        if let Some(step) = self.continue_void() {
+            return step;
         }
         self.check_refund_terminal()?;
         if self.needs_standalone() {

@@ -247,15 +247,18 @@ impl RefundPlan {
     }
 }
 
-/// Whether the sale voids this charge's receipt, and so owes its tip too.
+/// Whether the sale voids this charge's receipt, and so owes a tip or surcharge too.
 fn returns_tip(cart: &Cart, charge: &CardTenderRef, ctx: &Context<'_>) -> bool {
-    let is_voided = cart
+    let void = cart
         .voids
         .as_ref()
-        .is_some_and(|void| void.receipt == charge.receipt);
-    is_voided
-        && voids::find_card_tender(charge, ctx)
-            .is_some_and(|(_, card)| card.tip().is_some_and(|tip| !tip.is_zero()))
+        .filter(|void| void.receipt == charge.receipt);
+    let Some(sold) = void.and_then(|void| ctx.live.receipt(&void.receipt)) else {
+        return false;
+    };
+
+    let tender = crate::input::numbered(&sold.receipt.tenders, charge.tender);
+    tender.is_some_and(|tender| tender.extras_minor() > 0)
 }
 
 /// Returns what rounding has withheld from the earlier cash refunds of the receipts that a sale returns, or a negative

@@ -114,11 +114,35 @@ impl Decider<'_> {
             check_voidable(&self.today(), &sold, self.ctx)?;
         }
 
-        let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
-            let tenders = reversed_tenders(&sold.receipt, cart, self.ctx)?;
-            return self.apply_accepted_tenders(tenders);
-        };
+        match unrefunded_cards(&sold.receipt, cart).next() {
+            Some((of, paid, card)) => self.undo_charge(cart, of, paid.amount(), card),
+            None => self.apply_accepted_tenders(reversed_tenders(&sold.receipt, cart, self.ctx)?),
+        }
+    }
 
+    /// Continues a void by card. Returns `None` if there is no void, or if an ordinary refund will do.
+    ///
+    /// A charge with a tip or surcharge always goes back whole, even after an override has paid out other tenders.
+    pub fn continue_void(&self) -> Option<Decision> {
+        let cart = self.register.cart.as_ref()?;
+        if can_continue(cart) {
+            return Some(self.next_void_step());
+        }
+
+        let sold = self.live.receipt(&cart.voids.as_ref()?.receipt)?;
+        let mut cards = unrefunded_cards(&sold.receipt, cart);
+        let (of, paid, card) = cards.find(|(_, paid, _)| paid.extras_minor() > 0)?;
+        Some(self.undo_charge(cart, of, paid.amount(), card))
+    }
+
+    /// Requests that the whole charge for a tender of `amount` goes back to its card.
+    fn undo_charge(
+        &self,
+        cart: &Cart,
+        of: CardTenderRef,
+        amount: Money,
+        card: &CardPayment,
+    ) -> Decision {
         let terminal = self.terminal.ok_or(Refusal::NoTerminal)?;
         // Only the terminal that has stored an offline payment can undo it without the acquirer.
         let request = if terminal == card.terminal || card.approval.offline {
@@ -300,13 +324,12 @@ pub(crate) fn can_continue(cart: &Cart) -> bool {
         && cart.tenders.iter().all(|tender| tender.card().is_some())
 }
 
-/// Returns the receipt's first card tender that has not been refunded yet, with its amount.
-fn next_card<'r>(
+/// Returns the receipt's card tenders that the void has not refunded to their cards.
+fn unrefunded_cards<'r>(
     receipt: &'r Receipt,
     cart: &Cart,
-) -> Option<(CardTenderRef, Money, &'r CardPayment)> {
-    let mut tenders = (1..).zip(&receipt.tenders);
-    tenders.find_map(|(tender, paid)| {
+) -> impl Iterator<Item = (CardTenderRef, &'r Tender, &'r CardPayment)> {
+    (1..).zip(&receipt.tenders).filter_map(|(tender, paid)| {
         let card = paid.card()?;
         let of = CardTenderRef {
             receipt: receipt.id.clone(),
@@ -314,7 +337,7 @@ fn next_card<'r>(
         };
         let mut refunds = cart.tenders.iter().filter_map(Tender::card);
         let is_refunded = refunds.any(|refund| refund.refund_of.as_ref() == Some(&of));
-        (!is_refunded).then_some((of, paid.amount(), card))
+        (!is_refunded).then_some((of, paid, card))
     })
 }
 
