@@ -1021,6 +1021,7 @@ exception-cash-over = Das Geschäft hat { $amount } mehr Bargeld eingenommen, al
 exception-cash-short = Das Geschäft hat { $amount } weniger Bargeld eingenommen, als die Bons zählen. Im Sollbestand ist das enthalten.
 exception-tenders-over = Eine andere Zahlungsart hat { $amount } mehr, als die Bons zählen.
 exception-tenders-short = Eine andere Zahlungsart hat { $amount } weniger, als die Bons zählen.
+exception-standalone-repeated = Zwei Kassen haben { $amount } am separaten Terminal bestätigt; das gilt als einmal ausgeführt. Zuerst die Liste des Terminals prüfen und die zweite Transaktion dort stornieren, falls es zwei sind.
 exception-refund-unanswered = Eine Kartenerstattung über { $amount } hat noch kein Ergebnis und gilt als nicht geleistet. Das zuerst im Portal des Kartenanbieters prüfen.
 exception-counted-twice = Die Buchhaltung zählt den Verkauf doppelt. Keinen Bon stornieren, das würde alles auszahlen. Mit „Betrag erstatten“ zurückzahlen und Nachzahlungen als Verkauf erfassen.
 exception-correct-outside-sale = Das nicht als Verkauf oder Rückgabe kassieren. Karten im Portal des Anbieters korrigieren und Bargeld als Ein- oder Auszahlung erfassen.

@@ -1052,6 +1052,7 @@ exception-cash-over = The store took { $amount } more cash than the receipts cou
 exception-cash-short = The store took { $amount } less cash than the receipts count, which the drawers already expect.
 exception-tenders-over = Another form of payment has { $amount } more than the receipts count.
 exception-tenders-short = Another form of payment has { $amount } less than the receipts count.
+exception-standalone-repeated = Two registers confirmed { $amount } on the standalone terminal, which is taken as made once. Check the terminal's own list first, and undo the second transaction there if it has two.
 exception-refund-unanswered = A card refund of { $amount } has no result yet, and is taken as not made. Check that in the card provider's portal first.
 exception-counted-twice = The books count the sale twice. Do not void a receipt, which would pay back all of it. Pay back with Refund an amount, and record what you collect as a sale.
 exception-correct-outside-sale = Do not ring that up as a sale or return. Correct a card in the provider's portal, and record any cash as a pay-in or a pay-out.

@@ -1021,6 +1021,7 @@ exception-cash-over = La tienda recibió { $amount } más de efectivo de lo que 
 exception-cash-short = La tienda recibió { $amount } menos de efectivo de lo que cuentan los tickets. Los cajones ya lo tienen en cuenta.
 exception-tenders-over = Otra forma de pago tiene { $amount } más de lo que cuentan los tickets.
 exception-tenders-short = Otra forma de pago tiene { $amount } menos de lo que cuentan los tickets.
+exception-standalone-repeated = Dos cajas confirmaron { $amount } en el terminal independiente, y se da por hecho una sola vez. Compruebe primero la lista del terminal y, si hay dos operaciones, anule allí la segunda.
 exception-refund-unanswered = Un reembolso a tarjeta de { $amount } aún no tiene resultado y se da por no hecho. Compruébelo primero en el portal del proveedor.
 exception-counted-twice = La contabilidad cuenta la venta dos veces. No anule un ticket, porque lo devolvería todo. Pague con Reembolsar un importe, y registre como venta lo que cobre.
 exception-correct-outside-sale = No lo registre como venta ni devolución. Corrija las tarjetas en el portal del proveedor, y registre el efectivo como entrada o salida de caja.

@@ -1021,6 +1021,7 @@ exception-cash-over = Le magasin a reçu { $amount } d’espèces de plus que ne
 exception-cash-short = Le magasin a reçu { $amount } d’espèces de moins que ne comptent les tickets. Les tiroirs en tiennent déjà compte.
 exception-tenders-over = Un autre moyen de paiement a { $amount } de plus que ne comptent les tickets.
 exception-tenders-short = Un autre moyen de paiement a { $amount } de moins que ne comptent les tickets.
+exception-standalone-repeated = Deux caisses ont confirmé { $amount } sur le terminal autonome, ce qui est compté une seule fois. Vérifiez d’abord la liste du terminal et, s’il y a deux transactions, annulez-y la seconde.
 exception-refund-unanswered = Un remboursement par carte de { $amount } n’a pas encore de résultat et est tenu pour non fait. Vérifiez-le d’abord sur le portail du prestataire.
 exception-counted-twice = Les comptes enregistrent la vente deux fois. N’annulez pas de ticket, ce qui rembourserait tout. Utilisez Rembourser un montant, et saisissez ce que vous encaissez comme une vente.
 exception-correct-outside-sale = Ne le saisissez ni comme vente ni comme retour. Corrigez une carte sur le portail du prestataire, et saisissez les espèces en entrée ou sortie de caisse.

@@ -5,17 +5,20 @@
 //! is derived from all of them, by comparing the money that really moved with the money that the receipts count:
 //!
 //! - A copy has moved the cash and other stated tenders that it ended with, less those that it began with.
-//! - A card charge or refund is one movement, however many copies list it.
+//! - A card charge or refund is one movement, however many copies list it. So is a request to the standalone terminal,
+//!   although only a manager can verify that.
 //!
 //! This module only computes. The `takeovers`, `duplicates` and `stray_charges` modules record the facts and act on the
 //! results. Amounts are in minor units, and positive if the customer paid them.
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use model::{
     CardOperation, CardPayment, CardRequest, CardTransaction, DuplicateReceipt, LaneId, Receipt,
     ReceiptId, TakeoverSource, Tender, TenderKind, TenderLocation,
 };
+use money::Money;
 use serde::{Deserialize, Serialize};
 
 /// A sale that was copied. A sale that has paid a card back has one too, because its copy may be applied later.
@@ -47,6 +50,8 @@ pub(crate) struct Takeover {
     pub tenders: Vec<Tender>,
     /// Whether a card request moved with the sale, and may have added a tender that is not in `tenders`.
     pub awaits_card: bool,
+    /// The tender that the standalone terminal had been asked for: its index and its amount.
+    pub standalone_request: Option<(usize, Money)>,
 }
 
 /// The recall of a held sale that another lane had already recalled.
@@ -143,6 +148,8 @@ pub(crate) struct Difference {
     pub returned_minor: i64,
     /// The deferred card refunds that have no result, and that are taken as not made.
     pub unanswered_minor: i64,
+    /// The repeated confirmations of requests to the standalone terminal, which are taken as not made.
+    pub repeated_minor: i64,
     /// Whether a lane has voided its copy without being taken over, although the sale has a receipt.
     pub is_also_voided: bool,
 }
@@ -431,6 +438,22 @@ impl Contest {
         cash.minor().saturating_mul(times as i64)
     }
 
+    /// Returns the amount of the standalone requests that several copies have confirmed, beyond the first confirmation.
+    fn repeated_standalone_minor(&self) -> i64 {
+        let requests = self.takeovers.iter().filter_map(|it| it.standalone_request);
+        let copies = self.copies();
+
+        let repeated = requests.unique().map(|(index, amount)| {
+            let answer = Tender::StandaloneCard { amount };
+            let confirmations = copies.iter().filter(|copy| {
+                copy.inherited.len() <= index && self.last_tenders(copy).get(index) == Some(&answer)
+            });
+            let repeats = confirmations.count().saturating_sub(1);
+            amount.minor().saturating_mul(repeats as i64)
+        });
+        repeated.fold(0, i64::saturating_add)
+    }
+
     fn voids(&self) -> impl Iterator<Item = &Void> {
         self.completions.iter().filter_map(|it| it.void.as_ref())
     }
@@ -444,6 +467,12 @@ impl Contest {
             received.add_tenders(ended.filter(|it| is_stated(it)), 1);
             received.add_tenders(copy.inherited.iter().filter(|it| is_stated(it)), -1);
         }
+
+        let standalone = Place::Stated(TenderKind::StandaloneCard);
+        received.add(
+            standalone,
+            self.repeated_standalone_minor().saturating_neg(),
+        );
 
         for charge in self.charges.iter().filter(|it| !self.is_paid_back(it)) {
             let place = Place::Terminal(charge.card.terminal.clone());
@@ -623,6 +652,7 @@ impl Contest {
             },
             uncounted: uncounted.filter(|(_, minor)| *minor != 0).collect(),
             unanswered_minor: total(unanswered.into_iter().map(|it| it.0)).saturating_neg(),
+            repeated_minor: self.repeated_standalone_minor(),
             is_also_voided: kept.is_some() && voids.any(|it| self.takeover(it.turn).is_none()),
         })
     }

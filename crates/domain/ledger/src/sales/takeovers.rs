@@ -107,6 +107,7 @@ impl Rules<'_> {
             lines: cart.lines.len(),
             tenders: cart.tenders.clone(),
             awaits_card: from.has_card,
+            standalone_request: cart.standalone_request.map(|it| (cart.tenders.len(), it)),
         });
 
         let by = entry.id();
@@ -553,6 +554,10 @@ fn difference_note(contest: &Contest, difference: &Difference, currency: Currenc
     if difference.unanswered_minor != 0 {
         let amount = money(difference.unanswered_minor);
         notes.push(exception::RefundUnanswered { amount }.note());
+    }
+    if difference.repeated_minor != 0 {
+        let amount = money(difference.repeated_minor);
+        notes.push(exception::StandaloneRepeated { amount }.note());
     }
 
     // The store does not know where a correction by hand has moved the money.

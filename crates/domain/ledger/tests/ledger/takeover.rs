@@ -27,11 +27,12 @@ pub struct Sale {
     journals: [Journal; 3],
 }
 
-/// Returns one tender of 5.00 per character. `$` is cash, `r` is an offline card payment, `k` is a charge with 2.00
-/// of cash back, and any other letter is a card charge with that id.
+/// Returns one tender of 5.00 per character. `$` is cash, `#` is the standalone terminal, `r` is an offline card
+/// payment, `k` is a charge with 2.00 of cash back, and any other letter is a card charge with that id.
 pub fn tenders(letters: &str) -> Vec<Tender> {
     let tender = |letter: char| match letter {
         '$' => Tender::Cash { amount: usd(500) },
+        '#' => Tender::StandaloneCard { amount: usd(500) },
         'k' => {
             let mut approval = approval(700, "k", false);
             approval.cash_back = Some(usd(200));
@@ -146,11 +147,15 @@ impl Sale {
         self.store.ingest_event(&mut self.journals[lane], event);
     }
 
-    /// Applies one step. A `?` among the tenders is a pending card request that moves with the sale.
+    /// Applies one step. A `?` among the tenders is a pending card request that moves with the sale, and a `!` is
+    /// one to the standalone terminal.
     fn step(&mut self, step: &str) {
         let (action, paid) = step.split_once(':').unwrap_or((step, ""));
-        let takeover =
-            |from: u32| taken_over(cart(from + 1, &paid.replace('?', "")), paid.contains('?'));
+        let takeover = |from: u32| {
+            let mut open = cart(from + 1, &paid.replace(['?', '!'], ""));
+            open.standalone_request = paid.contains('!').then_some(usd(500));
+            taken_over(open, paid.contains('?'))
+        };
         let inherited = InheritedCardRequest {
             number: 7,
             takeover_id: cart(0, "").takeover_id(),
@@ -890,6 +895,34 @@ fn a_charge_that_two_takeovers_have_inherited_is_no_difference() {
         let kinds = open_kinds(&Sale::from_steps(&steps).store);
         assert!(!kinds.contains(&ExceptionKind::PaymentsDiffer), "{steps}");
     }
+}
+
+#[test]
+fn a_standalone_request_that_two_lanes_confirm_is_paid_once() {
+    // Each case has the tenders of the duplicate that the customer did not pay again.
+    for (steps, unpaid) in [
+        ("b takes:! / b finishes:# / a finishes:#", vec![1]),
+        ("a finishes:# / b takes:! / b finishes:#", vec![1]),
+        ("b takes:x! / a finishes:x# / b finishes:x#", vec![1, 2]),
+        (
+            "b takes:! / c takes from b:! / c finishes:# / a finishes:#",
+            vec![1],
+        ),
+        ("b takes / b finishes:# / a finishes:#", vec![]),
+        ("b takes:! / b finishes:$ / a finishes:#", vec![]),
+    ] {
+        let mut sale = Sale::from_steps(steps);
+        let pending = ['a', 'b'].map(|it| sale.store.view().pending_duplicates(lane(it)).unwrap());
+        let (number, duplicate) = pending.into_iter().flatten().exactly_one().unwrap();
+        assert_eq!(duplicate.unpaid, unpaid, "{steps}");
+
+        sale.store.settle('c', number);
+        let asks = messages(&sale).contains("confirmed 5.00 on the standalone terminal");
+        assert_eq!(asks, !unpaid.is_empty(), "{steps}: {}", messages(&sale));
+    }
+
+    let sale = Sale::from_steps("b takes:! / a gives up:# / b finishes:#$");
+    assert_contains(&open_exceptions(&sale.store)[0].message, "nothing is owed");
 }
 
 #[test]
