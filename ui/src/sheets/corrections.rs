@@ -76,7 +76,7 @@ pub(crate) fn refund_form(model: &Model, of: &ReturnSelection) -> Result<FormShe
 
 /// Returns the form that changes the payment type of a receipt, or the id of a message that says why there is none.
 pub(crate) fn tender_form(model: &Model, found: &ReceiptLookup) -> Result<FormSheet, &'static str> {
-    let paid = found.receipt.correctable_kinds();
+    let paid = Vec::from_iter(found.receipt.correctable_payments());
     let mut accepted = vec![TenderKind::Cash];
     for types in model.view.iter().map(|view| &view.tenders.types) {
         accepted.extend(
@@ -86,43 +86,59 @@ pub(crate) fn tender_form(model: &Model, found: &ReceiptLookup) -> Result<FormSh
         );
         accepted.extend(types.custom.iter().cloned().map(TenderKind::Custom));
     }
-    accepted.retain(|kind| paid != [kind.clone()]);
-    let (Some(from), Some(to)) = (paid.first(), accepted.first()) else {
+    accepted.retain(|kind| paid.iter().any(|(_, payment)| payment.kind() != *kind));
+
+    let suggestion = paid.last().and_then(|(number, payment)| {
+        let other = accepted.iter().find(|kind| **kind != payment.kind())?;
+        Some((number.to_string(), other.to_string()))
+    });
+    let Some((from, to)) = suggestion else {
         return Err("notice-no-other-tender");
     };
 
-    let field = |id, label_id, kinds: &[TenderKind]| {
-        let options = kinds
-            .iter()
-            .map(|kind| (kind.to_string(), kind.localize(model.locale())));
-        SheetField::choice(id, model.localize(label_id), options).required()
-    };
-    let kinds = |values: &FieldValues| -> Option<(TenderKind, TenderKind)> {
-        Some((
-            values.text(FROM).parse().ok()?,
-            values.text(TO).parse().ok()?,
-        ))
+    let payments = paid.iter().map(|(number, payment)| {
+        let kind = payment.kind();
+        let tender = kind.localize(model.locale());
+        let amount = payment.amount();
+        let label = t!(
+            model,
+            "correct-tender-payment",
+            tender = tender,
+            amount = amount
+        );
+        (number.to_string(), label)
+    });
+    let from_field = SheetField::choice(FROM, model.localize("correct-tender-from"), payments);
+    let kinds = accepted
+        .iter()
+        .map(|kind| (kind.to_string(), kind.localize(model.locale())));
+    let to_field = SheetField::choice(TO, model.localize("correct-tender-to"), kinds);
+
+    let receipt = found.receipt.clone();
+    let correction = move |values: &FieldValues| {
+        let to = values.text(TO).parse().ok()?;
+        receipt.correction(values.text(FROM).parse().ok()?, &to)
     };
 
     let name = found.name.clone();
-    let build = move |model: &Model, values: &FieldValues| match kinds(values) {
-        Some((from, to)) => Submission::Command(Command::Drawer(DrawerCommand::CorrectTender {
+    let chosen = correction.clone();
+    let build = move |model: &Model, values: &FieldValues| match chosen(values) {
+        Some(correction) => Submission::Command(Command::Drawer(DrawerCommand::CorrectTender {
             receipt: name.clone(),
-            from,
-            to,
+            from: correction.from[0].kind(),
+            number: Some(correction.number),
+            to: correction.to.kind(),
             reason: model.localize("reason-wrong-tender").to_owned(),
         })),
-        None => Submission::Invalid(TO, "sheet-choice-required"),
+        None => Submission::Invalid(TO, "correct-tender-same"),
     };
-    let receipt = found.receipt.clone();
     let label = move |model: &Model, values: &FieldValues| {
-        let (from, to) = kinds(values)?;
-        let amount = receipt.correction(&from, &to)?.to.amount();
+        let to = correction(values)?.to;
         Some(t!(
             model,
             "commit-correct-tender",
-            amount = amount,
-            tender = to.localize(model.locale())
+            amount = to.amount(),
+            tender = to.kind().localize(model.locale())
         ))
     };
 
@@ -135,9 +151,9 @@ pub(crate) fn tender_form(model: &Model, found: &ReceiptLookup) -> Result<FormSh
     )
     .beside_sale()
     .block(PageBlock::note(note, Tone::Info))
-    .block(field(FROM, "correct-tender-from", &paid))
-    .block(field(TO, "correct-tender-to", &accepted))
-    .value(FROM, from.to_string())
-    .value(TO, to.to_string())
+    .block(from_field.required())
+    .block(to_field.required())
+    .value(FROM, from)
+    .value(TO, to)
     .commits(label))
 }

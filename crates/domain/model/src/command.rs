@@ -418,8 +418,16 @@ by_topic! {
             /// first count, which sets the opening balance.
             CountSafe { amount: String },
             /// Corrects the payment type of a finished sale, at the lane that made it. Requires a manager. `from` and `to`
-            /// are `cash`, `standalone-card` or `custom:NAME`.
-            CorrectTender { receipt: String, from: TenderKind, to: TenderKind, reason: String },
+            /// are `cash`, `standalone-card` or `custom:NAME`. If the receipt has several payments of type `from`, `number` is
+            /// the position of the wrong one among its tenders, counting from 1.
+            CorrectTender {
+                receipt: String,
+                from: TenderKind,
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                number: Option<u32>,
+                to: TenderKind,
+                reason: String,
+            },
             /// Records a blind count and closes the drawer. Anything that is not listed counts as zero. A manager can
             /// repeat it until this lane closes its day or is used again.
             CountDrawer {

@@ -12,6 +12,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Account, BusinessDay, DrawerEvent, DrawerKey, LocalTime, Posting};
 
+/// One lane's drawer between two counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DrawerPeriod {
+    pub lane: u32,
+    /// The number of counts before it.
+    pub counts: u64,
+}
+
 /// A cash drawer whose float has been confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Drawer {

@@ -575,8 +575,8 @@ by_topic! {
             TenderCorrected {
                 receipt: crate::ReceiptId,
                 correction: Box<crate::TenderCorrection>,
-                /// Whether the drawer was counted since the sale. The cash then settles that count's difference, and
-                /// the drawer's expected contents do not change.
+                /// Whether the payment belongs to an earlier count, or to another drawer. The cash then settles that count's
+                /// difference, and the drawer's expected contents do not change.
                 was_counted: bool,
                 reason: String,
                 day: BusinessDay,

@@ -76,6 +76,10 @@ pub struct Fund {
     /// returned. The other lines share the funds without a line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub line: Option<u32>,
+    /// The position of the receipt's own tender that this fund comes from, counting from 1, if the cashier has stated
+    /// its kind. Correcting that tender changes this fund, and no other.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tender: Option<u32>,
     /// Whether a cashier could have made this value up. The mark stays with the value when its origin changes, as
     /// it does in an exchange or with a gift receipt.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -93,6 +97,7 @@ impl Fund {
             origin,
             minor,
             line: None,
+            tender: None,
         }
     }
 
@@ -110,7 +115,7 @@ impl Fund {
         }
     }
 
-    /// Removes up to `minor` from this fund and returns it.
+    /// Removes up to `minor` from this fund and returns it, for use on the same receipt.
     pub fn split_off(&mut self, minor: i64) -> Fund {
         let minor = minor.min(self.minor).max(0);
         let left = self.minor - minor;
@@ -118,7 +123,11 @@ impl Fund {
         let rest = self.part(left, left);
         self.origin = rest.origin;
         self.minor = left;
-        part
+
+        Fund {
+            tender: self.tender,
+            ..part
+        }
     }
 
     /// Whether a receipt's fund keeps its origin when a gift is returned. Most become store credit, because somebody
@@ -138,7 +147,8 @@ impl Fund {
             return;
         }
         let is_alike = |known: &&mut Fund| {
-            known.line == self.line && known.is_unverified == self.is_unverified
+            (known.line, known.tender, known.is_unverified)
+                == (self.line, self.tender, self.is_unverified)
         };
         for known in funds.iter_mut().filter(is_alike) {
             match (&mut known.origin, &self.origin) {
@@ -333,7 +343,7 @@ impl Receipt {
         }
     }
 
-    /// Returns the receipt's own payments after change, one fund per origin. Refunds are not included.
+    /// Returns the receipt's own payments after change. Refunds are not included.
     pub fn payments(&self) -> Vec<Fund> {
         if self.totals.total.minor() <= 0 {
             return Vec::new();
@@ -347,6 +357,7 @@ impl Receipt {
                 FundOrigin::Cash if !is_unverified => cash = cash.saturating_add(minor),
                 origin => funds.push(Fund {
                     is_unverified,
+                    tender: Tender::stated(&tender.kind(), tender.amount()).map(|_| number),
                     ..Fund::new(origin, minor.max(0))
                 }),
             }
@@ -359,7 +370,19 @@ impl Receipt {
         for fund in funds {
             fund.add_to(&mut merged);
         }
-        Fund::new(FundOrigin::Cash, cash.max(0)).add_to(&mut merged);
+
+        // Change and rounding belong to the last cash payment.
+        let mut cash = Fund::new(FundOrigin::Cash, cash.max(0));
+        let mut handed = Vec::from_iter((1..).zip(&self.tenders));
+        handed.retain(|(_, tender)| tender.is_cash());
+        let last = handed.pop();
+        for (number, tender) in handed {
+            cash.tender = Some(number);
+            cash.split_off(tender.amount().minor()).add_to(&mut merged);
+        }
+        cash.tender = last.map(|(number, _)| number);
+        cash.add_to(&mut merged);
+
         merged
     }
 

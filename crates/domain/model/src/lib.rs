@@ -79,7 +79,7 @@ pub use command::{
 pub use customer::{
     ACCOUNT_PAYMENT_ID, CustomerConcern, account_balance_key, parse_account_balance_key,
 };
-pub use drawer::{ClosingCount, Drawer, DrawerContents, DrawerCount};
+pub use drawer::{ClosingCount, Drawer, DrawerContents, DrawerCount, DrawerPeriod};
 pub use event::{
     CardEvent, CartEvent, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus, Line,
     LineData, LineDetail, LineTax, OverrideReason, SaleEvent, SessionEvent, StockEvent,

@@ -82,6 +82,9 @@ pub struct ReceiptDetail {
     /// with [`Receipt::funding`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub funding: Option<Vec<Fund>>,
+    /// The positions of the tenders that another drawer took, or this one before its last count. They count from 1.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub in_other_drawers: Vec<u32>,
     /// The points that the returned items had earned, by the customer who earned them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub points_lost: Vec<(CustomerId, i64)>,

@@ -188,6 +188,8 @@ worded! {
         NotVoidable { receipt: String, why: Box<Reason> },
         NotIdentified,
         NotCorrectable,
+        /// The receipt has more than one payment of the type to correct.
+        SeveralPayments,
         CorrectAtRegister { register: String },
         RefundTooLarge { left: Money },
         NoDeposit { description: String },

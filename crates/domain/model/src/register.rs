@@ -69,6 +69,10 @@ pub struct Cart {
     pub age_confirmed: u8,
     pub phase: CartPhase,
     pub tenders: Vec<Tender>,
+    /// The drawer that took each of the tenders from before the sale was last suspended or taken over. It is `None` if
+    /// the sale was taken over from that lane.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub deposit_drawers: Vec<Option<crate::DrawerPeriod>>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
     /// Everything that affects the price, other than the lines.
@@ -118,6 +122,7 @@ impl Cart {
             age_confirmed: 0,
             phase: CartPhase::Selling,
             tenders: Vec::new(),
+            deposit_drawers: Vec::new(),
             notes: Vec::new(),
             terms: Terms::default(),
             document: None,
@@ -219,6 +224,9 @@ pub struct Register {
     /// The latest drawer count, which says how much cash the next drawer starts with.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_count: Option<Box<ClosingCount>>,
+    /// The number of times that the drawer has been counted.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub drawer_counts: u64,
     /// The number of receipts that had been printed at the latest count.
     #[serde(default, skip_serializing_if = "is_default")]
     pub counted_receipts: u64,

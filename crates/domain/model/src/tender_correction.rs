@@ -11,7 +11,9 @@ use crate::{FundOrigin, Receipt, Tender, TenderKind};
 /// Only kinds that the cashier states can be wrong: cash, a standalone card, and the store's custom tenders.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TenderCorrection {
-    /// The tenders as recorded, after change. Cash includes its rounding.
+    /// The payment's position among the receipt's tenders, counting from 1.
+    pub number: u32,
+    /// The payment as recorded, after change. Cash is followed by its rounding.
     pub from: Vec<Tender>,
     /// The tender that replaces them, for the sum of their amounts.
     pub to: Tender,
@@ -34,99 +36,68 @@ impl TenderCorrection {
     }
 }
 
-impl Tender {
-    /// Returns the kind of payment that this tender is part of. Rounding belongs to the cash.
-    fn payment_kind(&self) -> TenderKind {
-        if self.is_rounding() {
-            TenderKind::Cash
-        } else {
-            self.kind()
-        }
-    }
-}
-
 impl Receipt {
-    /// Returns the correction that restates this receipt's payments of one kind as another, or `None` if there are
-    /// none or if either kind cannot be corrected.
-    pub fn correction(&self, from: &TenderKind, to: &TenderKind) -> Option<TenderCorrection> {
-        let tenders = self
-            .tenders
-            .iter()
-            .filter(|tender| tender.payment_kind() == *from);
-        let (rounding, paid): (Vec<_>, Vec<_>) = tenders.cloned().partition(Tender::is_rounding);
+    /// Returns the payments that can be corrected: their positions among the tenders, counting from 1, and the amounts
+    /// that the store kept. A deposit and its balance are separate payments.
+    pub fn correctable_payments(&self) -> impl Iterator<Item = (u32, Tender)> {
+        (1..).zip(&self.tenders).filter_map(|(number, tender)| {
+            let kept = if self.gave_change(number) {
+                tender.amount() - self.change
+            } else {
+                tender.amount()
+            };
 
-        let mut kept = paid
-            .iter()
-            .map(Tender::amount)
-            .reduce(Money::saturating_add)?;
-        if paid.iter().any(Tender::is_cash) {
-            kept -= self.change;
-        }
-        if from == to || kept.minor() <= 0 {
-            return None;
-        }
-
-        let from = [vec![Tender::stated(from, kept)?], rounding].concat();
-        let amount = from
-            .iter()
-            .map(Tender::amount)
-            .reduce(Money::saturating_add)?;
-        Some(TenderCorrection {
-            from,
-            to: Tender::stated(to, amount)?,
+            let payment = Tender::stated(&tender.kind(), kept)?;
+            (kept.minor() > 0).then_some((number, payment))
         })
     }
 
-    /// Returns the kinds of this receipt's payments that can be corrected.
-    pub fn correctable_kinds(&self) -> Vec<TenderKind> {
-        let mut kinds = Vec::new();
-        for tender in &self.tenders {
-            let kind = tender.kind();
-            let is_stated = Tender::stated(&kind, tender.amount()).is_some();
-            if is_stated && tender.amount().minor() > 0 && !kinds.contains(&kind) {
-                kinds.push(kind);
-            }
+    /// Returns the correction that restates the payment at position `number` as another kind, or `None` if either
+    /// kind cannot be corrected.
+    pub fn correction(&self, number: u32, to: &TenderKind) -> Option<TenderCorrection> {
+        let mut payments = self.correctable_payments();
+        let (_, payment) = payments.find(|(own, _)| *own == number)?;
+        if payment.kind() == *to {
+            return None;
         }
-        kinds
+
+        let later = self.tenders.iter().skip(number as usize);
+        let rounding = later.take_while(|tender| tender.is_rounding() && payment.is_cash());
+        let from = Vec::from_iter([&payment].into_iter().chain(rounding).cloned());
+        let amounts = from.iter().map(Tender::amount);
+        let to = Tender::stated(to, amounts.reduce(Money::saturating_add)?)?;
+
+        Some(TenderCorrection { number, from, to })
     }
 
     /// Applies a correction, so that reprints, voids and refunds use the real payment type. Tenders and funds keep
     /// their positions, by which card refunds and earlier returns refer to them.
     pub fn correct(&mut self, correction: &TenderCorrection) {
-        let Some(recorded) = correction.from.first() else {
+        let number = correction.number;
+        let end = (number as usize).saturating_add(correction.from.len().saturating_sub(1));
+        if number == 0 || end > self.tenders.len() {
             return;
-        };
-        let from = recorded.kind();
-        let to = correction.to.kind();
+        }
 
         let mut funding = self.funding();
-        // A check or foreign currency is also refunded in cash, but only local cash is verified.
-        let is_corrected = |fund: &&mut crate::Fund| {
-            fund.origin.kind() == from && !(recorded.is_cash() && fund.is_unverified)
-        };
-        for fund in funding.iter_mut().filter(is_corrected) {
-            fund.origin = FundOrigin::of_stated(&to);
+        for fund in funding.iter_mut().filter(|it| it.tender == Some(number)) {
+            fund.origin = FundOrigin::of_stated(&correction.to.kind());
         }
         self.detail.funding = Some(funding);
 
-        let zero = Money::zero(self.change.currency());
-        let mut amount = correction.to.amount();
-        for tender in self
-            .tenders
-            .iter_mut()
-            .filter(|it| it.payment_kind() == from)
-        {
-            if let Some(stated) = Tender::stated(&to, std::mem::replace(&mut amount, zero)) {
-                *tender = stated;
-            }
+        if self.gave_change(number) {
+            self.change = Money::zero(self.change.currency());
         }
-        while self
-            .tenders
-            .pop_if(|last| last.amount().is_zero())
-            .is_some()
-        {}
-        if recorded.is_cash() {
-            self.change = zero;
-        }
+
+        // Only the last payment is rounded, so no other tender moves.
+        let replaced = number as usize - 1..end;
+        self.tenders.splice(replaced, [correction.to.clone()]);
+    }
+
+    /// Whether the receipt's change came out of the tender at position `number`, because it is the final cash.
+    fn gave_change(&self, number: u32) -> bool {
+        let payments = (1..).zip(&self.tenders).filter(|(_, it)| !it.is_rounding());
+        let last = payments.last();
+        last.is_some_and(|(own, tender)| own == number && tender.is_cash())
     }
 }

@@ -532,9 +532,10 @@ impl Decider<'_> {
             DrawerCommand::CorrectTender {
                 receipt,
                 from,
+                number,
                 to,
                 reason,
-            } => self.correct_tender(receipt, from, to, reason),
+            } => self.correct_tender(receipt, from, *number, to, reason),
             DrawerCommand::ReportZ => self.report_z(),
         }
     }

@@ -206,6 +206,7 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
             register.drawer = None;
             register.contents = DrawerContents::default();
             register.last_count = event.closing_count().map(Box::new);
+            register.drawer_counts += 1;
             register.counted_receipts = register.receipts;
             register.may_recount = true;
         }
@@ -420,10 +421,12 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
         }
         CartEvent::TendersCanceled { .. } => {
             cart.tenders.clear();
+            cart.deposit_drawers.clear();
             cart.phase = CartPhase::Selling;
         }
         CartEvent::TenderVoided { number, .. } => {
             remove_numbered(&mut cart.tenders, *number);
+            remove_numbered(&mut cart.deposit_drawers, *number);
             resume_selling_if_unpaid(cart);
         }
         CartEvent::ReservationsHeld { reservations, .. } => {

@@ -206,7 +206,10 @@ const PATTERNS: &[(&str, &str)] = &[
     ),
     ("empties <code> [x=quantity]", "bottle-return"),
     ("otherwise reason...", "override-refund-method"),
-    ("correct <receipt> <from> <to> reason...", "correct-tender"),
+    (
+        "correct <receipt> <from> <to> [no=number] reason...",
+        "correct-tender",
+    ),
     ("void receipt <receipt> reason...", "void-receipt"),
 ];
 

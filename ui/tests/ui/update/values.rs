@@ -282,6 +282,13 @@ fn a_manager_corrects_the_payment_type_at_a_cashiers_register() {
 }
 
 #[test]
+fn one_of_two_cash_payments_is_corrected() {
+    as_cashier("@standalone {10010} <Enter> 4.00 <F12> <Shift+F12> !LastReceipt !CorrectTender")
+        .then("", "Record $5.19 as Card")
+        .then("<Left>", "Record $4.00 as Card");
+}
+
+#[test]
 fn more_cannot_stay_in_a_drawer_than_was_counted() {
     as_manager("!OpenDrawer 100.00 <Ctrl+Enter> !CountDrawer [20.00=5] [review]")
         .then("[stays=500.00] [commit]", "more than you counted")

@@ -153,6 +153,7 @@ fn funds() -> Vec<Fund> {
     ];
     Vec::from(origins.map(|origin| Fund {
         line: Some(1),
+        tender: Some(1),
         ..Fund::new(origin, 50)
     }))
 }
@@ -597,6 +598,7 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         age_confirmed: 21,
         phase,
         tenders: tenders(),
+        deposit_drawers: vec![Some(model::DrawerPeriod { lane: 1, counts: 4 }), None],
         notes: vec!["for Grace".to_owned()],
         terms: terms(),
         document: Some(Box::new(SavedDocument {
@@ -690,6 +692,7 @@ fn full_receipt() -> Receipt {
     detail.coupons_used = coupons();
     detail.coupons_used[0].discount_minor = 500;
     detail.funding = Some(funds());
+    detail.in_other_drawers = vec![2];
     detail.refund_override = Some(reason("the card is lost"));
     detail.voids = Some(Box::new(voids()));
     detail.credit_left = vec![(0, usd(250))];
@@ -1018,6 +1021,7 @@ fn day_events() -> Vec<Event> {
         DrawerEvent::TenderCorrected {
             receipt: "1-000007".into(),
             correction: Box::new(model::TenderCorrection {
+                number: 1,
                 from: vec![Tender::Cash { amount: usd(2000) }],
                 to: Tender::StandaloneCard { amount: usd(2000) },
             }),

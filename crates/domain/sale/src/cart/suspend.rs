@@ -46,6 +46,9 @@ impl Decider<'_> {
             self.register.tickets + 1
         );
         cart.ticket_secret = Some(secret(&format!("slip {ticket}"), self.ctx));
+        cart.deposit_drawers
+            .resize(cart.tenders.len(), Some(self.drawer_period()));
+
         vec![Event::Sale(SaleEvent::Suspended {
             ticket,
             open: Box::new(cart),

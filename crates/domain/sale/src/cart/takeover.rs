@@ -39,6 +39,7 @@ impl Decider<'_> {
         if failpoints::is("takeover-drops-tenders") {
             cart.tenders.clear();
         }
+        cart.deposit_drawers.resize(cart.tenders.len(), None);
 
         let mut events = vec![Event::Sale(SaleEvent::Resumed {
             ticket: takeover_id.clone(),

@@ -391,6 +391,11 @@ impl<'a> PaymentState<'a> {
         let secret = (!register.is_training).then(|| lookup::secret(&format!("receipt {id}"), ctx));
 
         let credit_left = super::vouchers::credit_left(&tenders, ctx);
+        let in_other_drawers = (1..)
+            .zip(&cart.deposit_drawers)
+            .filter_map(|(number, drawer)| {
+                (*drawer != Some(decider.drawer_period())).then_some(number)
+            });
 
         let mut receipt = Receipt {
             id,
@@ -423,6 +428,7 @@ impl<'a> PaymentState<'a> {
                 coupons_printed,
                 tracked: crate::returns::history::tracked(cart, self.book, at),
                 funding: None,
+                in_other_drawers: in_other_drawers.collect(),
                 costs: Vec::new(),
                 credit_left,
                 refund_override: cart.refund_override.as_deref().cloned(),

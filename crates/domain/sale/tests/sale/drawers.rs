@@ -301,6 +301,24 @@ fn closing_the_store_ends_the_day_that_was_traded_and_forgotten_ones() {
 }
 
 #[test]
+fn correcting_a_deposit_changes_only_the_drawer_that_took_it() {
+    // The deposit was really paid by card, so only the float and the balance are ever in the drawer.
+    for between in [
+        "resume S3-1",
+        "resume S3-1 / suspend / resume S3-2",
+        "count 200x1 / drawer 200 / resume S3-1",
+        "resume S3-1 / suspend / count 200x1 / drawer 200 / resume S3-2",
+    ] {
+        let mut lane = lane_after("drawer 200 / scan bread / cash 1 / suspend")
+            .with_settings("standalone_terminal = true");
+        lane.run(between);
+        lane.run("cash / correct 3-000001 cash standalone-card no 1 wrong key");
+
+        assert_eq!(lane.register.contents.cash_minor, 20_200, "{between}");
+    }
+}
+
+#[test]
 fn a_payment_type_that_is_corrected_after_the_count_settles_the_shortage() {
     const CORRECT: &str = "correct 3-000001 cash standalone-card wrong key";
 
