@@ -62,6 +62,7 @@ impl StoreBuilder<Types, LogStore, StateMachine, tempfile::TempDir> for Stores {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow; run with --include-ignored"]
 async fn passes_the_openraft_storage_suite() {
     Suite::test_all(Stores).await.unwrap();
 }

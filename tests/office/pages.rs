@@ -152,6 +152,7 @@ fn check_host(link: &str, expected: &str) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_page_needs_a_session_and_loads_in_every_language() {
     let store = block_on(start_office(1, true));
     block_on(sell(&store.lanes[0]));

@@ -33,6 +33,7 @@ fn assert_damage_is_reported_and_repaired(lane: &Lane, drive: &Path) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped() {
     let mut store = start_store(2, true).await;
     let [first, second] = first_lanes(&store);

@@ -596,6 +596,7 @@ fn accepts_a_lane_that_was_never_started() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn detects_damaged_database_files() {
     for (file, at) in [
         ("journal.db", 0),

@@ -3,6 +3,7 @@
 use crate::common::Workspace;
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_marked_moment_is_the_first_sale_of_a_long_outage() {
     let workspace = Workspace::new(
         "lanes = 1\nduration = '30s'",

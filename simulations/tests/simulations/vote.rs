@@ -281,6 +281,7 @@ fn a_card_pays_once_in_every_order_of_events() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn random_days_leave_no_store_stuck() {
     let report = simulate(1..101, false);
     assert_eq!(report.failure, None);

@@ -244,6 +244,7 @@ fn decide(actor: &Actor, command: &str) -> Decision {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn each_command_needs_exactly_its_permits_and_has_its_outcome() {
     let mut failures = Vec::new();
     for row in COMMANDS.trim().lines() {

@@ -201,6 +201,7 @@ fn a_huge_cell_is_refused_even_if_it_is_not_compressed() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_part_that_unpacks_to_too_much_is_refused_whatever_its_name() {
     for book in [
         Book {

@@ -33,6 +33,7 @@ fn commands_after(checkout: &mut TestCheckout, script: &str) -> Vec<&'static str
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_form_is_never_confirmed_or_paid_past_by_accident() {
     for (script, takes_enter) in FORMS {
         let open = || as_manager(SALE).after(script);

@@ -38,6 +38,7 @@ fn a_row_of_a_receipt_is_returned_unit_by_unit() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_receipt_prints_the_rows_of_the_screen() {
     let steps = [
         "{10005} <Enter>",

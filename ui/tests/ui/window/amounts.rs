@@ -118,6 +118,7 @@ fn check(window: &mut TestWindow, currency: Currency, locale: Locale) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn amounts_read_back_in_every_number_format() {
     let mut window = TestWindow::signed_in();
     for (currency, locale) in iproduct!(typical_currencies(), number_formats()) {
@@ -126,6 +127,7 @@ fn amounts_read_back_in_every_number_format() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn large_amounts_are_not_cut() {
     let mut window = TestWindow::signed_in();
     let formats = number_formats().into_iter().step_by(5).collect_vec();

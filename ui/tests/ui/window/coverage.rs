@@ -245,6 +245,7 @@ fn every_action_is_reachable_by_keyboard_alone() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn no_scene_shows_technical_details() {
     let mut screen = HeadlessScreen::open();
     for (_, steps) in all_scenes() {

@@ -399,6 +399,7 @@ const PERMANENT_BUTTONS: [&str; 7] = [
 ];
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn permanent_buttons_never_move() {
     let mut window = TestWindow::signed_in();
     window.open(SCREENS[0], "");

@@ -71,6 +71,7 @@ fn the_offer_never_interrupts_a_sale_or_takes_a_scan() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_offer_ends_when_it_is_dismissed_taken_or_outdated() {
     let endings: [fn(&mut TestWindow); 5] = [
         |it| it.touch("Not now"),

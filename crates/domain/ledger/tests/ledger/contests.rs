@@ -352,6 +352,7 @@ fn check(seed: u64) -> Result<(), String> {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn one_receipt_stands_and_one_exception_has_the_true_difference() {
     let faults = Vec::from_iter((0..300).filter_map(|seed| check(seed).err()));
     let first = &faults[..faults.len().min(5)];

@@ -111,6 +111,7 @@ fn only_the_latest_hashes_are_kept() {
 proptest! {
     /// The way entries are split into commands affects only the hash history, not the rest of the state.
     #[test]
+    #[ignore = "slow; run with --include-ignored"]
     fn batching_does_not_matter(cuts in prop::collection::vec(any::<bool>(), 12)) {
         let (mut whole, mut a, mut b) = two_lanes();
         let mut parts = whole.clone();

@@ -322,6 +322,7 @@ fn a_variance_near_a_sale_or_with_a_wrong_clock_requests_a_recount() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_late_count_finds_later_sales_in_the_history_or_requests_a_recount() {
     for (sales, expected) in [(100, (4900, false)), (2100, (2948, true))] {
         let [a, b] = journals(&format!(

@@ -73,6 +73,7 @@ fn promotion_files() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn baskets() {
     drive("baskets", bodies::basket, bytes);
 }

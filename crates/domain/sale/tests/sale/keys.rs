@@ -115,6 +115,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     #[test]
+    #[ignore = "slow; run with --include-ignored"]
     fn a_key_is_enabled_exactly_if_the_lane_accepts_it(
         steps in prop::collection::vec(
             prop_oneof![

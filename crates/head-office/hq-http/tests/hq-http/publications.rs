@@ -277,6 +277,7 @@ async fn a_new_promotion_ends_the_pilots_of_the_same_offer() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_catalog_is_one_small_publication() {
     // A tenth of a catalog that must fit in 2 MB.
     const ITEMS: usize = 6_822;

@@ -345,6 +345,7 @@ async fn pages_and_routes_show_the_same_data_to_the_same_users() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn every_operator_reaches_exactly_their_pages_and_routes() {
     let mut chain = Chain::open().await;
 

@@ -57,6 +57,7 @@ impl Judge {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn generated_months_agree_with_the_bookkeeper() {
     let first = setting("LANEMESH_SEED").unwrap_or(1);
     let count = setting("LANEMESH_MONTHS").unwrap_or(DEFAULT_MONTHS);

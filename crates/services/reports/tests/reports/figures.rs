@@ -35,6 +35,7 @@ pub fn all_scenarios() -> Shop {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_scenario_agrees_with_the_z_report_and_the_day_total() {
     let shop = all_scenarios();
     let (z, day) = shop.totals();

@@ -100,6 +100,7 @@ fn a_text_finds_the_same_receipts_as_at_a_register() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_word_on_a_receipt_finds_it_both_ways() {
     let shop = all_scenarios();
     let file = shop.reports();

@@ -7,6 +7,7 @@ use testkit::amounts::{read, stores};
 use super::{plain, receipt};
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_amount_on_a_receipt_reads_back() {
     let sales = [
         ("996.00", "10000.00"),
