@@ -65,7 +65,7 @@ const BENCHMARKS: &[Benchmark] = &[
             ["Idle lane: disk writes", "disk writes of an idle lane", "≤ 10"],
             ["Idle lane: memory", "resident memory of a lane without a window", ""],
             ["Idle store: WAN traffic", "WAN traffic of an idle store", "≤ 5"],
-            ["Written per 11-line sale, per lane", "written per 11-line sale, per lane", "≤ 250"],
+            ["Written per 11-line sale, per lane", "written per 11-line sale, per lane", "≤ 200"],
         ],
     },
     Benchmark {
@@ -80,17 +80,18 @@ const BENCHMARKS: &[Benchmark] = &[
         ],
     },
     Benchmark {
-        arguments: "hq --data DATA --rounds 0",
+        arguments: "hq --data DATA --rounds 0 --rate 1000",
         rows: &[
             ["2,000 live stores, SQLite: delay", "live sale → durable at head office", "p99 ≤ 2,000"],
-            ["2,000 live stores, SQLite: sales", "live sales", "4,000 offered"],
+            ["2,000 live stores, SQLite: sales", "live sales", "1,000 offered"],
+            ["2,000 live stores, SQLite: CPU per sale", "CPU time per live sale", ""],
         ],
     },
     Benchmark {
-        arguments: "hq --data DATA --rounds 0 --database DATABASE",
+        arguments: "hq --data DATA --rounds 0 --rate 1000 --database DATABASE",
         rows: &[
             ["2,000 live stores, PostgreSQL: delay", "live sale → durable at head office", "p99 ≤ 2,000"],
-            ["2,000 live stores, PostgreSQL: sales", "live sales", "4,000 offered"],
+            ["2,000 live stores, PostgreSQL: sales", "live sales", "1,000 offered"],
         ],
     },
 ];
