@@ -54,7 +54,7 @@ fn check_state(tx: &Tx<'_>, may_have_moved: bool) -> Result<()> {
         Some(MOVED) if may_have_moved => Ok(()),
         Some(MOVED) => bail!(
             Conflict,
-            "this head office has moved to PostgreSQL: pass --database with its URL"
+            "this head office has moved to PostgreSQL: pass --database with its URL, or give --hq head office's own URL"
         ),
         Some(_) => bail!(
             Conflict,

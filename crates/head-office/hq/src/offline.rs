@@ -21,10 +21,12 @@ pub struct OfflineHq {
 }
 
 impl OfflineHq {
+    /// Fails if the database has moved, because it then lacks everything since.
     pub fn open(dir: &Path) -> Result<OfflineHq> {
         let database = ReadOnlyDatabase::open(dir, &HQ_DATABASE)?;
         let connection = Sqlite::Offline(database);
         check_version(&Tx::new(&connection))?;
+        crate::copies::check_in_service(&connection)?;
         Ok(OfflineHq { connection })
     }
 

@@ -179,6 +179,8 @@ fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
     assert_eq!(dump(&*source), dump(&*target));
     drop((source, target));
     assert_contains(start_error(&runtime, on_sqlite()), "has moved");
+    let outdated = hq::OfflineHq::open(&on_sqlite().dir).err().unwrap();
+    assert_contains(outdated.to_string(), "has moved");
     runtime.block_on(async {
         let office = TestHq::open_in(new).await;
         office.assert_journal(&store, 2, 100).await;
