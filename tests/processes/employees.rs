@@ -6,6 +6,7 @@ use catalog::EmployeeId;
 use lane_http::ClientError;
 use model::{Pin, Refusal};
 use reqwest::StatusCode;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::common::*;
 
@@ -67,6 +68,58 @@ async fn changing_a_pin_and_leaving_revoke_the_old_credentials() {
     deactivate(first, &cashier).await;
     wait_until_rejected(first, &cashier, &new_pin).await;
     store.assert_verified();
+}
+
+#[tokio::test]
+async fn no_request_can_be_held_until_after_a_revocation() {
+    const FILE: &str = "employee_id,name,role,pin\n67,Trudy,manager,8264\n";
+
+    let store = start_store(1, false).await;
+    let lane = &store.lanes[0];
+    let url = harness::api_address(&lane.dir).unwrap().url;
+    let own = read_text(lane.dir.join(api::TOKEN_FILE)).trim().to_owned();
+    let program = issue_token(lane, &["employees"]);
+    let (manager, pin) = credentials(Role::Manager);
+
+    let mut held = Vec::new();
+    for credentials in [
+        format!("Authorization: Bearer {program}"),
+        format!("Authorization: Bearer {own}\r\nLanemesh-Token: {program}"),
+        format!(
+            "Authorization: Bearer {own}\r\nLanemesh-Manager: {manager}\r\nLanemesh-Pin: {}",
+            pin.0
+        ),
+    ] {
+        let head = format!(
+            "POST /v1/import?confirm=true HTTP/1.1\r\nHost: lane\r\n{credentials}\r\nExpect: 100-continue\r\n\
+             Content-Length: {}\r\n\r\n",
+            FILE.len()
+        );
+        let address = url.trim_start_matches("http://");
+        let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
+        stream.write_all(head.as_bytes()).await.unwrap();
+
+        let mut response = [0; 25];
+        stream.read_exact(&mut response).await.unwrap();
+        assert_eq!(&response, b"HTTP/1.1 100 Continue\r\n\r\n");
+        held.push(stream);
+    }
+
+    success(run_as_manager(lane, "token", &["erp", "--revoke"]));
+    let new_pin = Pin("73919".to_owned());
+    let changed = lane.client.change_pin(&manager, None, &pin, &new_pin).await;
+    changed.expect("the PIN is changed");
+
+    for (mut stream, status) in held.into_iter().zip([401, 403, 403]) {
+        stream.write_all(FILE.as_bytes()).await.unwrap();
+
+        let mut response = [0; 12];
+        stream.read_exact(&mut response).await.unwrap();
+        assert_eq!(
+            String::from_utf8_lossy(&response),
+            format!("HTTP/1.1 {status}")
+        );
+    }
 }
 
 #[tokio::test]

@@ -9,6 +9,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin::Actor;
 use axum::body::{Body, Bytes};
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
@@ -203,7 +204,11 @@ impl Server {
             read_form(&mut cx, body).await?;
         }
 
-        let render = move || dispatch(&cx, route).or_else(|error| layout::error_page(&cx, &error));
+        let host = self.host.clone();
+        let render = move || {
+            check_session(host.as_ref(), &cx)?;
+            dispatch(&cx, route).or_else(|error| layout::error_page(&cx, &error))
+        };
         run_blocking(limit, render).await
     }
 }
@@ -281,6 +286,19 @@ fn authenticate(host: &dyn OfficeHost, parts: &Parts) -> OfficeResult<Option<Vie
         notify(&viewer.actor.name);
     }
     Ok(viewer)
+}
+
+/// Refuses a form whose session has ended or changed since its headers arrived. Its sender can delay the body at will.
+fn check_session(host: &dyn OfficeHost, cx: &Cx) -> OfficeResult<()> {
+    let token = cookie(&cx.headers, &host.cookie_name());
+    let Some(token) = token.filter(|_| cx.is_post && cx.viewer.actor != Actor::default()) else {
+        return Ok(());
+    };
+
+    match host.authenticate(token)? {
+        Some(viewer) if viewer.actor == cx.viewer.actor => Ok(()),
+        _ => Err(OfficeError::Forbidden),
+    }
 }
 
 fn context(host: Arc<dyn OfficeHost>, viewer: Option<Viewer>, parts: Parts) -> OfficeResult<Cx> {

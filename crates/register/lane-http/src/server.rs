@@ -266,13 +266,14 @@ fn store_routes() -> Vec<Route> {
 
 /// Serves the API until the task is aborted.
 pub fn serve(listener: TcpListener, lane: Lane, token: String) -> BoxFuture<'static, ()> {
+    let token_hash = blake3::hash(token.as_bytes());
     let mut router = Router::new().route("/metrics", axum::routing::get(crate::metrics::scrape));
     for route in routes() {
         tracing::debug!(route.method, route.path, "registered a local API route");
-        router = route.add_to(router, &lane);
+        router = route.add_to(router, &lane, token_hash);
     }
 
-    let token_hash = blake3::hash(token.as_bytes());
+    // This check keeps a stranger from sending a body.
     let routes = router
         .layer(middleware::from_fn_with_state(
             (lane.clone(), token_hash),

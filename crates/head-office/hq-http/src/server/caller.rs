@@ -1,12 +1,13 @@
 //! Authenticates operators and programs, and checks their scopes and regions.
 
 use admin::{Access, Actor};
-use axum::extract::{FromRequestParts, Request, State};
+use axum::body::Bytes;
+use axum::extract::{FromRequest, FromRequestParts, Request, State};
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use ledger::StoreId;
 
 use super::budgets::Party;
@@ -55,21 +56,30 @@ pub(super) struct Guard {
     pub access: Access,
 }
 
-/// Checks the bearer token before the request's body is read.
+/// Checks the bearer token before the request's body is read, and again just before its handler runs. The caller decides
+/// how long the wait in between is, and could otherwise hold a request until after a revocation.
 pub(super) async fn authorize(
     State(guard): State<Guard>,
-    mut request: Request,
+    request: Request,
     next: Next,
 ) -> Result<Response, Problem> {
-    let caller = authenticate(&guard.state, request.headers()).await?;
+    let (mut parts, body) = request.into_parts();
+    let caller = authenticate(&guard.state, &parts.headers).await?;
     hq::require_access(&caller.actor, guard.access)?;
 
-    let admission = Admission::of(request.extensions())?;
-    admission.identify(Party::Operator(caller.token.clone()))?;
+    let admission = Admission::of(&parts.extensions)?;
+    admission.identify(Party::Operator(caller.token))?;
+    let body = match Bytes::from_request(Request::from_parts(parts.clone(), body), &()).await {
+        Ok(body) => body,
+        Err(rejection) => return Ok(rejection.into_response()),
+    };
     let _turn = admission.turn().await;
 
-    request.extensions_mut().insert(caller);
-    Ok(next.run(request).await)
+    let caller = authenticate(&guard.state, &parts.headers).await?;
+    hq::require_access(&caller.actor, guard.access)?;
+
+    parts.extensions.insert(caller);
+    Ok(next.run(Request::from_parts(parts, body.into())).await)
 }
 
 async fn authenticate(state: &AppState, headers: &HeaderMap) -> Result<Caller, Problem> {

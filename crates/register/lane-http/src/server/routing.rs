@@ -2,7 +2,9 @@
 //! reaches into the lane, and does not compile without a permit.
 
 use admin::{Actor, Permit};
-use axum::extract::{DefaultBodyLimit, FromRef, FromRequestParts, Request, State};
+use axum::body::Bytes;
+use axum::extract::rejection::BytesRejection;
+use axum::extract::{DefaultBodyLimit, FromRef, FromRequest, FromRequestParts, Request, State};
 use axum::handler::Handler;
 use axum::middleware::Next;
 use axum::response::Response;
@@ -13,7 +15,7 @@ use model::Pin;
 use openapi::{DescribeHandler, Operation};
 
 use super::access::Author;
-use super::{ApiError, COMMAND_BYTES_MAX};
+use super::{ApiError, COMMAND_BYTES_MAX, authorize};
 
 /// The state of a forwarding route. It gives no access to the lane other than by requests.
 #[derive(Clone)]
@@ -121,7 +123,14 @@ impl Route {
         }
     }
 
-    pub fn add_to(self, router: Router<Lane>, lane: &Lane) -> Router<Lane> {
+    /// Adds the route. All of its credentials are checked once the whole body has arrived, because a caller could otherwise
+    /// hold a request until after a revocation.
+    pub fn add_to(
+        self,
+        router: Router<Lane>,
+        lane: &Lane,
+        token_hash: blake3::Hash,
+    ) -> Router<Lane> {
         let handler = match self.endpoint {
             Endpoint::Forwarding(handler) => handler.with_state(Requests(lane.clone())),
             Endpoint::Direct(Permit::Public, handler) => handler,
@@ -130,9 +139,19 @@ impl Route {
             ),
         };
 
-        let limit = DefaultBodyLimit::max(self.body_bytes_max);
-        router.route(self.path, handler.layer(limit))
+        let layers = (
+            DefaultBodyLimit::max(self.body_bytes_max),
+            middleware::map_request(receive_body),
+            middleware::from_fn_with_state((lane.clone(), token_hash), authorize),
+        );
+        router.route(self.path, handler.layer(layers))
     }
+}
+
+async fn receive_body(request: Request) -> Result<Request, BytesRejection> {
+    let (parts, body) = request.into_parts();
+    let body = Bytes::from_request(Request::from_parts(parts.clone(), body), &()).await?;
+    Ok(Request::from_parts(parts, body.into()))
 }
 
 async fn admit(
