@@ -1,6 +1,8 @@
 //! Routes for the stores' backups. A lane's key signs writes, and the recovery key signs reads.
 
 use axum::extract::{Path, Request, State};
+use axum::http::header::CONNECTION;
+use axum::response::IntoResponse;
 use axum::routing::{get, post};
 
 use super::limits::Admission;
@@ -44,8 +46,11 @@ async fn read(
     Path(name): Path<String>,
     admission: Admission,
     request: Request,
-) -> Result<Vec<u8>, Problem> {
+) -> Result<impl IntoResponse, Problem> {
     let vault = verify_headers(&request)?.peer;
     let _turn = admission.turn().await;
-    Ok(state.hq.backup_blob(vault, name).await?)
+    let blob = state.hq.backup_blob(vault, name).await?;
+
+    // This caller has the recovery key, and a restore reads many blobs.
+    Ok(([(CONNECTION, "keep-alive")], blob))
 }

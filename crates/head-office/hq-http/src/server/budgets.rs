@@ -9,7 +9,7 @@
 //! - **Time.** A handler needs one of its caller's turns. The database serves its queues in order, so a request waits
 //!   for at most that many jobs of any other caller.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ledger::StoreId;
@@ -89,6 +89,17 @@ pub(super) struct Budgets {
     operators: Class<Option<String>>,
     upload_bytes: Arc<Semaphore>,
     held_bytes: Gauge,
+    /// The ids of the signed requests that are in progress.
+    claimed: Mutex<BTreeSet<[u8; 16]>>,
+}
+
+/// Marks a signed request as in progress until it is dropped.
+pub(super) struct Claim(Arc<Budgets>, [u8; 16]);
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        self.0.claimed.lock().remove(&self.1);
+    }
 }
 
 impl Budgets {
@@ -100,7 +111,17 @@ impl Budgets {
             operators: Class::new((connections_max / 8).max(1)),
             upload_bytes: Arc::new(Semaphore::new(UPLOAD_BYTES_MAX)),
             held_bytes,
+            claimed: Mutex::default(),
         }
+    }
+
+    /// Refuses a copy of a request that is in progress. Anyone who has seen a store's request could otherwise fill the
+    /// store's budget with it.
+    pub fn claim(self: &Arc<Self>, request_id: [u8; 16]) -> Result<Claim, Problem> {
+        if !self.claimed.lock().insert(request_id) {
+            return Err(Problem::busy());
+        }
+        Ok(Claim(self.clone(), request_id))
     }
 
     /// Starts a request, unless its caller or all callers of its kind have too many in progress.

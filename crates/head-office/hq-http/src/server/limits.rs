@@ -243,6 +243,13 @@ pub(super) async fn admit(
             .headers_mut()
             .insert(CONNECTION, HeaderValue::from_static("close"));
     }
+
+    // A stranger gets one response per connection, and then waits in line to be accepted again. Pipelined requests on
+    // many connections would otherwise take all of the CPU time.
+    if admission.0.caller.get().is_none() && response.status() != StatusCode::SERVICE_UNAVAILABLE {
+        let connection = response.headers_mut().entry(CONNECTION);
+        connection.or_insert(HeaderValue::from_static("close"));
+    }
     admission.charge(response).await
 }
 

@@ -14,7 +14,7 @@ use axum::response::Response;
 use hq::HqError;
 use ledger::{LaneId, StoreId};
 
-use super::budgets::{Party, Turn};
+use super::budgets::{Claim, Party, Turn};
 use super::limits::Admission;
 use super::{AppState, Problem, now_ms, parse_id};
 use crate::signature::{RequestLine, SignatureError, VerifiedSignature};
@@ -37,11 +37,12 @@ pub(crate) struct SignedRequest {
 }
 
 /// A key that was found to speak for a store.
-#[derive(Clone)]
 struct CheckedKey {
     store: StoreId,
     peer: String,
     at: Instant,
+    /// Held for a request that may be repeated. Any other is accepted only once.
+    _claim: Option<Claim>,
 }
 
 impl CheckedKey {
@@ -96,7 +97,14 @@ impl FromRequest<AppState> for SignedRequest {
         let peer = signature.peer.clone();
         let at = Instant::now();
         let lane = state.hq.authenticate_lane(store, &peer).await?;
-        let key = slot.0.get_or_init(|| CheckedKey { store, peer, at });
+        let claim = may_repeat.then(|| state.budgets.claim(signature.request_id));
+        let checked = CheckedKey {
+            store,
+            peer,
+            at,
+            _claim: claim.transpose()?,
+        };
+        let key = slot.0.get_or_init(|| checked);
 
         let admission = Admission::of(request.extensions())?;
         admission.identify(Party::Store(store))?;

@@ -158,24 +158,26 @@ async fn no_flood_of_any_route_keeps_others_from_working() {
         } else {
             b"{}"
         };
-        let credentials = format!(
-            "Authorization: Bearer {secret}\r\nCookie: {}={secret}\r\n{}",
-            chain.cookie_name,
-            signed(SOUTH, &method, &path, whole)
-        );
+        let credentials = || {
+            format!(
+                "Authorization: Bearer {secret}\r\nCookie: {}={secret}\r\n{}",
+                chain.cookie_name,
+                signed(SOUTH, &method, &path, whole)
+            )
+        };
 
         let office = &chain.office;
         let mut held = Vec::new();
-        for credentials in ["", &credentials] {
+        for credentials in [&String::new as &dyn Fn() -> String, &credentials] {
             for (length, body) in [
                 (MESSAGE_BYTES_MAX, &huge[..1]),
                 (MESSAGE_BYTES_MAX, &huge),
                 (whole.len(), whole),
             ] {
-                let head = head(&method, &path, credentials, length);
-                held.extend(
-                    join_all((0..CONNECTIONS_MAX + 4).map(|_| attack(office, &head, body))).await,
-                );
+                let heads =
+                    (0..CONNECTIONS_MAX + 4).map(|_| head(&method, &path, &credentials(), length));
+                let heads = Vec::from_iter(heads);
+                held.extend(join_all(heads.iter().map(|head| attack(office, head, body))).await);
             }
         }
 
@@ -196,16 +198,19 @@ async fn one_registers_long_polls_leave_room_to_revoke_it() {
         format!("/v1/stores/{SOUTH}/poll"),
         wire::encode(&poll).unwrap(),
     );
-    let head = head(
-        "POST",
-        &path,
-        &signed(SOUTH, "POST", &path, &poll),
-        poll.len(),
-    );
+    let start_poll = async || {
+        let head = head(
+            "POST",
+            &path,
+            &signed(SOUTH, "POST", &path, &poll),
+            poll.len(),
+        );
+        attack(&office, &head, &poll).await
+    };
 
     let mut held = Vec::new();
     for _ in 0..CONNECTIONS_MAX / 2 {
-        held.push(attack(&office, &head, &poll).await);
+        held.push(start_poll().await);
     }
     let later =
         futures::future::select_all(held.iter_mut().map(|stream| Box::pin(receive(stream))));
@@ -216,8 +221,78 @@ async fn one_registers_long_polls_leave_room_to_revoke_it() {
     );
     assert!(!later.contains("connection: close"), "{later}");
 
-    held.extend(join_all((0..CONNECTIONS_MAX).map(|_| attack(&office, &head, &poll))).await);
+    held.extend(join_all((0..CONNECTIONS_MAX).map(|_| start_poll())).await);
     timeout(PATIENCE, work(&office, 10)).await.unwrap();
+}
+
+#[tokio::test]
+async fn copies_of_a_stores_request_leave_it_room_to_upload() {
+    let office = Chain::with_connections(CONNECTIONS_MAX).await.office;
+    let path = format!("/v1/stores/{SOUTH}/batches");
+    let credentials = signed(SOUTH, "POST", &path, b"captured") + "Expect: 100-continue\r\n";
+
+    let mut held = Vec::new();
+    for _ in 0..CONNECTIONS_MAX / 2 {
+        let mut stream = send(&office, &head("POST", &path, &credentials, 8)).await;
+        receive(&mut stream).await;
+        held.push(stream);
+    }
+
+    let link = office.unenrolled_link(SOUTH, SIGNING_LANE);
+    link.deliver(HqBatch::empty(SOUTH)).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_stranger_cannot_pipeline_requests() {
+    let office = TestHq::open().await;
+    let mut stream = send(&office, &head("GET", "/healthz", "", 0).repeat(10)).await;
+
+    let mut responses = String::new();
+    loop {
+        let more = receive(&mut stream).await;
+        if more.is_empty() {
+            break;
+        }
+        responses += &more;
+    }
+    assert_eq!(responses.matches("HTTP/1.1 200").count(), 1);
+}
+
+#[tokio::test]
+async fn no_request_can_be_held_until_after_a_revocation() {
+    let mut chain = Chain::open().await;
+    let mut routes = all_routes(&chain.office).await;
+    routes.push(("POST".to_owned(), "/admin/tokens".to_owned()));
+
+    let of_lanes = lane_routes();
+    let is_public = |path: &str| matches!(path, "/sign-in" | "/v1/sessions" | "/v1/webhooks/adyen");
+    routes.retain(|it| it.0 != "GET" && !of_lanes.contains(it) && !is_public(&it.1));
+
+    for (method, path) in routes {
+        let user = chain.user(OperatorRole::Admin, None).await;
+        let credentials = format!(
+            "Authorization: Bearer {secret}\r\nCookie: {}={secret}\r\nExpect: 100-continue\r\n",
+            chain.cookie_name,
+            secret = user.secret,
+        );
+        let path = path.replace(['{', '}'], "");
+
+        // The server asks for the body once it has accepted the credentials.
+        let mut stream = send(&chain.office, &head(&method, &path, &credentials, 2)).await;
+        let response = receive(&mut stream).await;
+        assert!(response.starts_with("HTTP/1.1 100"), "{path}: {response}");
+
+        let sign_out = chain.request(&user, "DELETE", "/v1/sessions/current");
+        sign_out.send().await.unwrap().error_for_status().unwrap();
+
+        stream.write_all(b"{}").await.unwrap();
+        let response = receive(&mut stream).await;
+        let status = if path.starts_with("/v1/") { 401 } else { 403 };
+        assert!(
+            response.starts_with(&format!("HTTP/1.1 {status}")),
+            "{path}: {response}"
+        );
+    }
 }
 
 #[tokio::test]
