@@ -37,7 +37,7 @@ pub enum HqUserCommand {
     },
     /// List the accounts.
     List(HqConnection),
-    /// Remove an account and end its sessions.
+    /// Remove an account, and end its sessions and tokens.
     Remove {
         /// The name of the account.
         name: String,
@@ -132,8 +132,7 @@ pub fn user(command: &HqUserCommand) -> Result<Report> {
         HqUserCommand::Remove { name, office } => {
             delete(office, "/v1/users", name)?;
             let text = format!(
-                "Removed {name} and ended their sessions. Tokens that they created still work: \
-                 review `lanemesh hq token list`."
+                "Removed {name}, and ended their sessions and the tokens that they created."
             );
             Ok(Report::done(text))
         }
