@@ -1,9 +1,10 @@
 //! Divides connections, memory and time among head office's callers, so that none can use up what the others need.
 //!
-//! Each store and each token has a budget, and all callers who have not authenticated share one.
+//! Each store, account and program has a budget, and all callers who have not authenticated share one.
 //!
-//! - **Connections.** Only an authenticated request protects its connection from eviction. Stores and operators each
-//!   have a part of the connections for those, and one caller has a fraction of that part.
+//! - **Connections.** Only an authenticated request protects its connection from eviction. Stores, administrators, other
+//!   operators and the admin token each have a part of the connections for those, and one caller has a fraction of that
+//!   part. So whoever can revoke a caller never waits for them.
 //! - **Memory.** Bodies count by the bytes that have arrived, and responses until they have been sent. A caller who
 //!   exceeds their budget loses their own oldest connection that is waiting for them.
 //! - **Time.** A handler needs one of its caller's turns. The database serves its queues in order, so a request waits
@@ -12,6 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use admin::{Actor, Permit};
 use ledger::StoreId;
 use parking_lot::Mutex;
 use prometheus_client::metrics::gauge::Gauge;
@@ -21,7 +23,7 @@ use super::Problem;
 use super::connections::Connection;
 
 const TURNS: usize = 4;
-/// The most requests in progress for one store or token, if there are enough connections.
+/// The most requests in progress for one caller, if there are enough connections.
 const CALLER_REQUESTS_MAX: usize = 128;
 const STRANGERS_BYTES_MAX: usize = 32 << 20;
 const STORE_BYTES_MAX: usize = 16 << 20;
@@ -33,8 +35,9 @@ const UPLOAD_BYTES_MAX: usize = 64 << 20;
 /// A caller who has authenticated.
 pub(super) enum Party {
     Store(StoreId),
-    /// The id of a token or session, or `None` for the admin token.
-    Operator(Option<String>),
+    /// An account in any of its sessions, or a program.
+    Operator(Actor),
+    AdminToken,
 }
 
 /// The right to occupy the database and the CPU. It ends when it is dropped.
@@ -86,7 +89,9 @@ impl<K> Class<K> {
 pub(super) struct Budgets {
     pub strangers: Arc<Budget>,
     stores: Class<StoreId>,
-    operators: Class<Option<String>>,
+    operators: Class<String>,
+    administrators: Class<String>,
+    admin_token: Class<()>,
     upload_bytes: Arc<Semaphore>,
     held_bytes: Gauge,
     /// The ids of the signed requests that are in progress.
@@ -107,8 +112,10 @@ impl Budgets {
     pub fn new(connections_max: usize, held_bytes: Gauge) -> Budgets {
         Budgets {
             strangers: Arc::new(Budget::new(0, STRANGERS_BYTES_MAX, &held_bytes)),
-            stores: Class::new((connections_max / 4 * 3).max(1)),
+            stores: Class::new((connections_max / 8 * 5).max(1)),
             operators: Class::new((connections_max / 8).max(1)),
+            administrators: Class::new((connections_max / 16).max(1)),
+            admin_token: Class::new((connections_max / 16).max(1)),
             upload_bytes: Arc::new(Semaphore::new(UPLOAD_BYTES_MAX)),
             held_bytes,
             claimed: Mutex::default(),
@@ -126,21 +133,28 @@ impl Budgets {
 
     /// Starts a request, unless its caller or all callers of its kind have too many in progress.
     pub fn enter(&self, party: Party) -> Result<(Arc<Budget>, Place), Problem> {
+        let of_operator = |places| Budget::new(places, OPERATOR_BYTES_MAX, &self.held_bytes);
+
         match party {
             Party::Store(store) => self.stores.enter(store, |places| Budget {
                 upload_bytes: Some(self.upload_bytes.clone()),
                 ..Budget::new(places, STORE_BYTES_MAX, &self.held_bytes)
             }),
-            Party::Operator(token) => {
-                // Unlike stores, sessions come and go.
-                self.operators
+            Party::Operator(actor) => {
+                let class = if actor.may(Permit::Admin) {
+                    &self.administrators
+                } else {
+                    &self.operators
+                };
+
+                // Unlike stores, programs come and go.
+                class
                     .budgets
                     .lock()
                     .retain(|_, budget| Arc::strong_count(budget) > 1);
-                self.operators.enter(token, |places| {
-                    Budget::new(places, OPERATOR_BYTES_MAX, &self.held_bytes)
-                })
+                class.enter(actor.name, of_operator)
             }
+            Party::AdminToken => self.admin_token.enter((), of_operator),
         }
     }
 }

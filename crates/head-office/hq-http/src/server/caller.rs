@@ -68,7 +68,10 @@ pub(super) async fn authorize(
     hq::require_access(&caller.actor, guard.access)?;
 
     let admission = Admission::of(&parts.extensions)?;
-    admission.identify(Party::Operator(caller.token))?;
+    admission.identify(match caller.token {
+        Some(_) => Party::Operator(caller.actor),
+        None => Party::AdminToken,
+    })?;
     let body = match Bytes::from_request(Request::from_parts(parts.clone(), body), &()).await {
         Ok(body) => body,
         Err(rejection) => return Ok(rejection.into_response()),

@@ -50,7 +50,7 @@ impl HqServices {
     pub async fn identify(&self, extensions: &Extensions, secret: &str) -> Result<(), Response> {
         let identify = async {
             match self.hq().find_token(secret, now_ms()).await? {
-                Some(token) => Admission::of(extensions)?.identify(Party::Operator(Some(token.id))),
+                Some(token) => Admission::of(extensions)?.identify(Party::Operator(token.actor())),
                 None => Ok(()),
             }
         };

@@ -94,7 +94,7 @@ async fn all_routes(office: &TestHq) -> Vec<(String, String)> {
         "GET /v1/openapi.json",
         "GET /",
         "POST /sign-in",
-        "POST /scope",
+        "POST /sign-out",
         "POST /items/import",
     ];
     let others = others.map(|route| route.split_once(' ').unwrap());
@@ -223,6 +223,34 @@ async fn one_registers_long_polls_leave_room_to_revoke_it() {
 
     held.extend(join_all((0..CONNECTIONS_MAX).map(|_| start_poll())).await);
     timeout(PATIENCE, work(&office, 10)).await.unwrap();
+}
+
+#[tokio::test]
+async fn no_number_of_operators_locks_out_those_who_can_remove_them() {
+    let mut chain = Chain::with_connections(CONNECTIONS_MAX).await;
+    let administrator = chain.user(OperatorRole::Admin, None).await;
+
+    let mut held = Vec::new();
+    for role in [OperatorRole::Viewer, OperatorRole::Admin] {
+        for _ in 0..CONNECTIONS_MAX / 4 {
+            let secret = chain.user(role, None).await.secret;
+            let credentials = format!("Authorization: Bearer {secret}\r\nExpect: 100-continue\r\n");
+
+            let mut stream = send(&chain.office, &head("GET", "/v1/stores", &credentials, 8)).await;
+            receive(&mut stream).await;
+            held.push(stream);
+        }
+
+        if role == OperatorRole::Viewer {
+            let users = chain
+                .request(&administrator, "GET", "/v1/users")
+                .send()
+                .await;
+            assert_eq!(users.unwrap().status(), 200);
+        }
+    }
+
+    timeout(PATIENCE, work(&chain.office, 10)).await.unwrap();
 }
 
 #[tokio::test]
