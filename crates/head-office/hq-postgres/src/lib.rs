@@ -16,6 +16,7 @@ use hq::{HqConnections, Result};
 pub use address::PostgresAddress;
 pub use connection::PostgresConnection;
 
+const LOOKUPS: usize = 2;
 const READERS: usize = 4;
 const WRITERS: usize = 2;
 /// With two connections for uploads, one group is being prepared while the other commits.
@@ -29,6 +30,7 @@ pub fn connect(url: &str) -> Result<HqConnections> {
         (0..count).map(open_one).collect()
     };
     Ok(HqConnections {
+        lookups: open(LOOKUPS)?,
         readers: open(READERS)?,
         writers: open(WRITERS)?,
         uploaders: open(UPLOADERS)?,

@@ -244,15 +244,16 @@ impl HeadOffice {
     /// Returns the token with this secret, or `None` if it is unknown, expired or revoked.
     pub async fn find_token(&self, secret: &str, now_ms: u64) -> Result<Option<HqToken>> {
         let secret = Secret::new(secret.to_owned());
-        self.read(move |tx| {
-            tx.fetch_opt(
+        self.queues
+            .look_up(move |tx| {
+                tx.fetch_opt(
                 "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
                         revoked_ms
                  FROM api_token WHERE id = $1 AND hash = $2 AND revoked_ms = 0 AND expires_ms > $3",
                 params![secret.id, secret.hash.as_bytes(), now_ms],
             )
-        })
-        .await
+            })
+            .await
     }
 
     /// Lists tokens and sessions in the order of their ids.
@@ -320,7 +321,8 @@ impl HeadOffice {
 
     /// Checks that the database answers queries.
     pub async fn check_database(&self) -> Result<()> {
-        self.read(|tx| tx.exists("SELECT id FROM audit_head", params![]))
+        self.queues
+            .look_up(|tx| tx.exists("SELECT id FROM audit_head", params![]))
             .await
             .map(drop)
     }

@@ -111,7 +111,8 @@ impl HeadOffice {
     pub(crate) async fn load_journal_keys(&self, store: StoreId) -> Result<JournalKeys> {
         let verifier = self.verifier.clone();
         let keys = self
-            .read(move |tx| JournalKeys::load(tx, store, &verifier))
+            .queues
+            .look_up(move |tx| JournalKeys::load(tx, store, &verifier))
             .await?;
         self.key_cache.lock().insert(store, keys.clone());
         Ok(keys)

@@ -23,7 +23,9 @@ pub struct HeadOffice {
 
 /// The connections of one head office process. Each one gets a worker.
 pub struct HqConnections {
-    /// At least one connection for reads.
+    /// At least one connection for the lookups that authenticate callers.
+    pub lookups: Vec<Box<dyn SqlConnection>>,
+    /// At least one connection for other reads.
     pub readers: Vec<Box<dyn SqlConnection>>,
     /// At least one connection for writes.
     pub writers: Vec<Box<dyn SqlConnection>>,

@@ -14,7 +14,7 @@ use crate::migrations::MIGRATION_TABLE;
 use crate::sql::{Params, SqlConnection, SqlRow, TxMode};
 use crate::{HqConnections, Result};
 
-/// The number of read connections. With more than one, a slow report does not delay authentication.
+/// The number of read connections, apart from the one for lookups.
 const READERS: usize = 3;
 /// The number of prepared statements cached per connection.
 const CACHED_STATEMENTS_MAX: usize = 256;
@@ -43,6 +43,7 @@ pub(crate) fn open(disk: &SharedDisk) -> Result<(HqConnections, Option<Quarantin
     };
     let readers = (0..READERS).map(|_| database.connect_reader().map(wrap));
     let connections = HqConnections {
+        lookups: vec![wrap(database.connect_reader()?)],
         readers: readers.collect::<Result<_, _>>()?,
         writers: vec![wrap(writer)],
         uploaders: Vec::new(),

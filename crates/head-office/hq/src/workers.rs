@@ -21,7 +21,7 @@ const QUEUE_CAPACITY: usize = 256;
 const GROUP_WEIGHT_MAX: usize = 8_000;
 /// The maximum number of attempts at a transaction that keeps deadlocking.
 const ATTEMPTS_MAX: usize = 5;
-/// The number of readers that reports may occupy. The others stay free to authenticate uploads.
+/// The number of readers that reports may occupy. The others stay free for short reads.
 const LENT_READERS_MAX: usize = 2;
 
 /// A database worker. It blocks, so it needs a thread of its own.
@@ -30,24 +30,17 @@ type Reply<T> = oneshot::Sender<Result<T>>;
 
 /// A closure whose result is held back until its transaction has ended.
 trait Call: Send {
-    /// Returns whether this is a read so short that others can wait for it.
-    fn is_brief(&self) -> bool;
     fn run(&mut self, tx: &Tx<'_>) -> Result<()>;
     fn finish(self: Box<Self>, outcome: Result<()>);
 }
 
 struct PendingCall<F, T> {
     body: F,
-    is_brief: bool,
     result: Result<T>,
     reply: Reply<T>,
 }
 
 impl<F: Fn(&Tx<'_>) -> Result<T> + Send, T: Send> Call for PendingCall<F, T> {
-    fn is_brief(&self) -> bool {
-        self.is_brief
-    }
-
     fn run(&mut self, tx: &Tx<'_>) -> Result<()> {
         // A client could otherwise queue up any amount of work, by disconnecting after each request.
         if self.reply.is_closed() {
@@ -72,6 +65,7 @@ enum Job {
 
 #[derive(Clone)]
 pub(crate) struct Queues {
+    lookups: mpsc::Sender<Box<dyn Call>>,
     reads: mpsc::Sender<Box<dyn Call>>,
     writes: mpsc::Sender<Job>,
     uploads: mpsc::Sender<Job>,
@@ -84,7 +78,7 @@ impl HeadOffice {
         &self,
         body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        submit(&self.queues.reads, |reply| pending_call(body, false, reply)).await
+        submit(&self.queues.reads, |reply| pending_call(body, reply)).await
     }
 
     /// Runs `body` atomically, and returns once its changes are durable. If it fails, nothing is changed.
@@ -96,19 +90,20 @@ impl HeadOffice {
         body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         submit(&self.queues.writes, |reply| {
-            Job::Call(pending_call(body, false, reply))
+            Job::Call(pending_call(body, reply))
         })
         .await
     }
 }
 
 impl Queues {
-    /// Like [`HeadOffice::read`], for a lookup by key. Lookups that are queued together share a transaction.
+    /// Like [`HeadOffice::read`], for a lookup by key. It never waits for other reads, so no slow query can keep a caller
+    /// from being authenticated. Lookups that are queued together share a transaction.
     pub async fn look_up<T: Send + 'static>(
         &self,
         body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        submit(&self.reads, |reply| pending_call(body, true, reply)).await
+        submit(&self.lookups, |reply| pending_call(body, reply)).await
     }
 
     /// Runs `body` on a reader and `meanwhile` on this thread, and blocks until both have ended.
@@ -119,7 +114,7 @@ impl Queues {
     ) -> Result<()> {
         let _permit = futures::executor::block_on(self.lendable.acquire());
         let (reply, response) = oneshot::channel();
-        let sent = self.reads.blocking_send(pending_call(body, false, reply));
+        let sent = self.reads.blocking_send(pending_call(body, reply));
         sent.map_err(|_| HqError::Closed)?;
         meanwhile();
         response.blocking_recv().map_err(|_| HqError::Closed)?
@@ -137,12 +132,10 @@ impl Queues {
 
 fn pending_call<T: Send + 'static>(
     body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
-    is_brief: bool,
     reply: Reply<T>,
 ) -> Box<dyn Call> {
     Box::new(PendingCall {
         body,
-        is_brief,
         result: Err(HqError::Closed),
         reply,
     })
@@ -164,10 +157,15 @@ fn queue<J>() -> (mpsc::Sender<J>, Inbox<J>) {
 
 pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
     let mut workers: Vec<HqWorker> = Vec::new();
-    let (reads, inbox) = queue();
-    for connection in connections.readers {
-        workers.push(Box::pin(run_reader(connection, inbox.clone())));
-    }
+    let mut start_readers = |connections: Vec<_>, calls_max| {
+        let (calls, inbox) = queue();
+        for connection in connections {
+            workers.push(Box::pin(run_reader(connection, inbox.clone(), calls_max)));
+        }
+        calls
+    };
+    let lookups = start_readers(connections.lookups, QUEUE_CAPACITY);
+    let reads = start_readers(connections.readers, 1);
 
     let mut start_writers = |connections: Vec<_>, weight_max| {
         let (jobs, inbox) = queue();
@@ -187,6 +185,7 @@ pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
     };
 
     let queues = Queues {
+        lookups,
         reads,
         writes,
         uploads,
@@ -195,37 +194,24 @@ pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
     (queues, workers)
 }
 
-async fn run_reader(connection: Box<dyn SqlConnection>, inbox: Inbox<Box<dyn Call>>) {
-    loop {
-        let mut lookups = Vec::new();
-        let mut inbox = inbox.lock().await;
-        let mut next = inbox.recv().await;
-        if next.is_none() {
-            return;
-        }
-        while lookups.len() < QUEUE_CAPACITY
-            && let Some(call) = next.take_if(|call| call.is_brief())
-        {
-            lookups.push(call);
-            next = inbox.try_recv().ok();
-        }
-        drop(inbox);
-
+async fn run_reader(
+    connection: Box<dyn SqlConnection>,
+    inbox: Inbox<Box<dyn Call>>,
+    calls_max: usize,
+) {
+    let mut calls = Vec::new();
+    while inbox.lock().await.recv_many(&mut calls, calls_max).await > 0 {
         let connection = connection.as_ref();
-        for mut calls in [lookups, Vec::from_iter(next)]
-            .into_iter()
-            .filter(|calls| !calls.is_empty())
-        {
-            let outcome = connection.transact(TxMode::Read, &mut || {
-                // Each call keeps its own error.
-                for call in &mut calls {
-                    _ = call.run(&Tx::new(connection));
-                }
-                Ok(())
-            });
-            for call in calls {
-                call.finish(outcome.clone());
+        let outcome = connection.transact(TxMode::Read, &mut || {
+            // Each call keeps its own error.
+            for call in &mut calls {
+                _ = call.run(&Tx::new(connection));
             }
+            Ok(())
+        });
+
+        for call in calls.drain(..) {
+            call.finish(outcome.clone());
         }
     }
 }

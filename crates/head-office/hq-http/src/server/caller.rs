@@ -76,13 +76,19 @@ pub(super) async fn authorize(
         Ok(body) => body,
         Err(rejection) => return Ok(rejection.into_response()),
     };
-    let _turn = admission.turn().await;
+    let turn = admission.turn().await;
 
     let caller = authenticate(&guard.state, &parts.headers).await?;
     hq::require_access(&caller.actor, guard.access)?;
 
     parts.extensions.insert(caller);
-    Ok(next.run(Request::from_parts(parts, body.into())).await)
+
+    // The task keeps the turn if the caller disconnects, because the database goes on working for them.
+    let handled = tokio::spawn(async move {
+        let _turn = turn;
+        next.run(Request::from_parts(parts, body.into())).await
+    });
+    handled.await.map_err(Problem::internal)
 }
 
 async fn authenticate(state: &AppState, headers: &HeaderMap) -> Result<Caller, Problem> {

@@ -1,5 +1,6 @@
 //! Floods head office as a stranger, a stolen register and a rogue operator, while others must go on working.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -251,6 +252,40 @@ async fn no_number_of_operators_locks_out_those_who_can_remove_them() {
     }
 
     timeout(PATIENCE, work(&chain.office, 10)).await.unwrap();
+}
+
+#[tokio::test]
+async fn slow_reads_delay_no_revocation_upload_or_probe() {
+    let mut chain = Chain::open().await;
+    let user = chain.user(OperatorRole::Admin, None).await;
+    let office = &chain.office;
+
+    // These reads occupy every reader until the sender is dropped.
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let released = Arc::new(std::sync::Mutex::new(released));
+    let reads = (0..16).map(|_| {
+        let released = released.clone();
+        office
+            .hq()
+            .read(move |_| Ok(released.lock().unwrap().recv().is_ok()))
+    });
+
+    let others = async {
+        let _release = release;
+        for (method, path) in [("GET", "/readyz"), ("DELETE", "/v1/sessions/current")] {
+            let response = chain
+                .request(&user, method, path)
+                .timeout(PATIENCE)
+                .send()
+                .await;
+            response.unwrap().error_for_status().unwrap();
+        }
+
+        let link = office.unenrolled_link(SOUTH, SIGNING_LANE);
+        let upload = timeout(PATIENCE, link.deliver(HqBatch::empty(SOUTH))).await;
+        upload.unwrap().unwrap();
+    };
+    tokio::join!(join_all(reads), others);
 }
 
 #[tokio::test]
