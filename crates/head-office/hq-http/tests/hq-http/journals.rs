@@ -538,7 +538,7 @@ async fn a_failing_job_does_not_fail_the_others_in_its_group() {
 #[tokio::test]
 async fn stores_are_asked_to_pause_only_when_uploads_queue() {
     let office = TestHq::open().await;
-    let stores = (1..=25).map(|id| ledger::StoreId([id; 16]));
+    let stores = (1..=50).map(|id| ledger::StoreId([id; 16]));
     let mut links = Vec::new();
     for store in stores {
         links.push((store, office.link(store).await));
@@ -555,7 +555,7 @@ async fn stores_are_asked_to_pause_only_when_uploads_queue() {
     // On a busy machine, the uploads need a longer stall to queue up.
     for stall in [300, 2_000, 10_000].map(std::time::Duration::from_millis) {
         let stall = office.hq().write(move |tx| {
-            (1..=25).try_for_each(|id| tx.lock_store(ledger::StoreId([id; 16])))?;
+            (1..=50).try_for_each(|id| tx.lock_store(ledger::StoreId([id; 16])))?;
             std::thread::sleep(stall);
             Ok(())
         });
