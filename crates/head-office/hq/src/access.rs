@@ -244,14 +244,13 @@ impl HeadOffice {
     /// Returns the token with this secret, or `None` if it is unknown, expired or revoked.
     pub async fn find_token(&self, secret: &str, now_ms: u64) -> Result<Option<HqToken>> {
         let secret = Secret::new(secret.to_owned());
+        let sql = "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
+                          revoked_ms
+                   FROM api_token WHERE id = $1 AND hash = $2 AND revoked_ms = 0 AND expires_ms > $3";
+
         self.queues
             .look_up(move |tx| {
-                tx.fetch_opt(
-                "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
-                        revoked_ms
-                 FROM api_token WHERE id = $1 AND hash = $2 AND revoked_ms = 0 AND expires_ms > $3",
-                params![secret.id, secret.hash.as_bytes(), now_ms],
-            )
+                tx.fetch_opt(sql, params![secret.id, secret.hash.as_bytes(), now_ms])
             })
             .await
     }

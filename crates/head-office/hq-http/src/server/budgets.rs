@@ -4,7 +4,7 @@
 //!
 //! - **Connections.** Only an authenticated request protects its connection from eviction. Stores, administrators, other
 //!   operators and the admin token each have a part of the connections for those, and one caller has a fraction of that
-//!   part. So whoever can revoke a caller never waits for them.
+//!   part. So the admin token has room to revoke any other caller.
 //! - **Memory.** Bodies count by the bytes that have arrived, and responses until they have been sent. A caller who
 //!   exceeds their budget loses their own oldest connection that is waiting for them.
 //! - **Time.** A handler needs one of its caller's turns. The database serves its queues in order, so a request waits
