@@ -345,6 +345,25 @@ impl Record {
         }
     }
 
+    /// Copies several fields, in order. Settings are encoded once, and again only for each field that differs.
+    pub fn copy_fields<'a>(&mut self, from: &Record, fields: impl IntoIterator<Item = &'a str>) {
+        let (Record::Settings(settings), Record::Settings(from)) = (&mut *self, from) else {
+            for field in fields {
+                self.copy_field(from, field);
+            }
+            return;
+        };
+
+        let wanted = from.field_values();
+        let mut current = settings.field_values();
+        for field in fields {
+            if current.get(field) != wanted.get(field) {
+                settings.set_field(field, wanted.get(field).cloned());
+                current = settings.field_values();
+            }
+        }
+    }
+
     /// Returns a field's value as JSON. It may be empty for a setting that has its default.
     pub fn field_value(&self, field: &str) -> String {
         match self {

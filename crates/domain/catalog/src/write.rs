@@ -127,9 +127,7 @@ impl RecordWrite {
                     currency: all.currency,
                     ..Settings::default()
                 });
-                for field in &fields {
-                    values.copy_field(record, field);
-                }
+                values.copy_fields(record, fields.iter().map(|it| &**it));
                 let Record::Settings(values) = values else {
                     unreachable!("copying a field keeps the kind of record");
                 };
@@ -177,6 +175,7 @@ impl RecordWrite {
     pub fn states(&self, field: &str) -> bool {
         match self {
             RecordWrite::Item(_, values) => values.iter().any(|it| it.field() == field),
+            RecordWrite::Settings(_, fields) => fields.contains(field),
             RecordWrite::Whole(record) if matches!(**record, Record::Item(_)) => true,
             other => other.fields().contains(field),
         }
@@ -246,9 +245,7 @@ impl RecordWrite {
             (RecordWrite::Settings(values, fields), _) => {
                 let values = Record::Settings(Settings::clone(values));
                 let mut settings = before.unwrap_or(&values).clone();
-                for field in fields {
-                    settings.copy_field(&values, field);
-                }
+                settings.copy_fields(&values, fields.iter().map(|it| &**it));
                 settings
             }
             (RecordWrite::Implied(_), Some(existing)) => existing.clone(),
@@ -258,6 +255,20 @@ impl RecordWrite {
             }
             (RecordWrite::Recall(new), _) => Record::Recall(new.clone()),
         })
+    }
+
+    /// Gives `record` this write's values of some fields, each of which it [states](Self::states).
+    pub fn copy_fields_to(&self, record: &mut Record, fields: &[RecordField]) {
+        if let RecordWrite::Settings(values, _) = self {
+            let values = Record::Settings(Settings::clone(values));
+            record.copy_fields(&values, fields.iter().map(|it| &**it));
+            return;
+        }
+
+        for field in fields {
+            let changed = self.restricted(&|it| it == field).apply(Some(record));
+            *record = changed.expect("a write applies to any record that exists");
+        }
     }
 
     /// Returns the part of this write that concerns some fields.

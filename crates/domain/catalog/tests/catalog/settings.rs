@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use boon::{Compiler, Schemas};
-use catalog::{Protection, SettingGroup, Settings};
+use catalog::{Protection, Record, SettingGroup, Settings};
 use serde_json::Value;
 
 const REFERENCE: &str = include_str!("../../../../../node/docs/reference/settings.md");
@@ -119,4 +119,31 @@ fn schema_includes_the_defaults() {
     assert_eq!(properties["language"]["default"], "en");
     let permissions = &properties["permissions"]["properties"];
     assert_eq!(permissions["close-day"]["default"], "manager");
+}
+
+#[test]
+fn copying_fields_together_equals_copying_them_one_by_one() {
+    let changed = r#"
+        time_zone = "Europe/Berlin"
+        day_starts_at_hour = 6
+        categories.Wine = { age_min = 18, ebt = false }
+        categories.Tea = { ebt = true }
+    "#;
+    let versions =
+        ["", block(), changed].map(|text| Record::Settings(toml::from_str(text).unwrap()));
+
+    for (start, from) in itertools::iproduct!(&versions, &versions) {
+        let fields = start.compare_fields(from);
+        for step in 1..=3 {
+            let chosen = fields.iter().step_by(step).map(|(field, _)| &**field);
+
+            let mut together = start.clone();
+            together.copy_fields(from, chosen.clone());
+
+            let mut one_by_one = start.clone();
+            chosen.for_each(|field| one_by_one.copy_field(from, field));
+
+            assert_eq!(together, one_by_one);
+        }
+    }
 }

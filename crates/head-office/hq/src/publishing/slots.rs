@@ -9,6 +9,7 @@ use catalog::{
     ItemId, LayerWrite, Recall, RecallIssuer, Record, RecordId, RecordKey, RecordSection,
     RecordWrite, Settings, SlotAction, slot_in_effect,
 };
+use itertools::Itertools;
 use ledger::{RecordChange, Revision};
 use serde::{Deserialize, Serialize};
 
@@ -271,12 +272,20 @@ impl Slots {
             let mut fields = BTreeSet::from_iter(published.iter().flat_map(|it| it.fields()));
             fields.extend(own.iter().flat_map(|it| record.changed_fields(it)));
 
-            for field in fields {
-                if let Some(place) = self.in_effect(&field, settings, now_ms) {
-                    let write = self.published[place].record.restricted(&|it| it == field);
-                    record = write.apply(Some(&record))?;
-                } else if let Some((_, own)) = self.own_value(&field, now_ms) {
-                    record.copy_field(own, &field);
+            let runs = fields
+                .into_iter()
+                .chunk_by(|field| self.in_effect(field, settings, now_ms));
+            for (place, run) in &runs {
+                if let Some(place) = place {
+                    let write = &self.published[place].record;
+                    write.copy_fields_to(&mut record, &Vec::from_iter(run));
+                    continue;
+                }
+
+                for field in run {
+                    if let Some((_, own)) = self.own_value(&field, now_ms) {
+                        record.copy_field(own, &field);
+                    }
                 }
             }
         }
