@@ -7,6 +7,8 @@
 //! Every rate, age and rounding step has a dated source in `node/docs/reference/countries.md`. Add no value
 //! without one.
 
+use std::sync::LazyLock;
+
 use i18n::Language;
 use itertools::Itertools;
 use money::{Currency, Rate, Unit};
@@ -109,15 +111,21 @@ pub struct DrinkingAges {
 impl Country {
     /// Returns all countries, ordered by code.
     pub fn all() -> impl Iterator<Item = Country> {
-        let rows = COUNTRIES.lines().filter(|line| !line.starts_with('#'));
-        rows.filter_map(|row| {
-            let mut cells = row.split('\t');
-            Some(Country {
-                code: cells.next()?,
-                currency: cells.next()?.parse().ok()?,
-                time_zones: cells.next()?,
-                names: cells.next_array()?,
-            })
+        static ALL: LazyLock<Vec<Country>> = LazyLock::new(|| {
+            let rows = COUNTRIES.lines().filter(|line| !line.starts_with('#'));
+            rows.filter_map(Country::from_row).collect()
+        });
+
+        ALL.iter().copied()
+    }
+
+    fn from_row(row: &'static str) -> Option<Country> {
+        let mut cells = row.split('\t');
+        Some(Country {
+            code: cells.next()?,
+            currency: cells.next()?.parse().ok()?,
+            time_zones: cells.next()?,
+            names: cells.next_array()?,
         })
     }
 
