@@ -658,8 +658,13 @@ pub fn load_for_store(name: &str, store: &[PathBuf]) -> Result<Vec<Scenario>, Sc
     }
 
     let mut scenarios = Vec::new();
-    for (scenario, (file, text)) in load_built_in()?.iter().zip(FILES) {
-        if name == *file || name == "everything" || (name == "all" && !scenario.long_running) {
+    for (file, text) in FILES {
+        let is_selected = match name {
+            "everything" => true,
+            "all" => !parse(file, text)?.long_running,
+            _ => name == *file,
+        };
+        if is_selected {
             scenarios.push(parse_for_store(file, text, store)?);
         }
     }
