@@ -17,7 +17,7 @@ pub use address::PostgresAddress;
 pub use connection::PostgresConnection;
 
 const LOOKUPS: usize = 2;
-const READERS: usize = 4;
+const READERS: usize = HqConnections::READERS_MIN + 1;
 const WRITERS: usize = 2;
 /// With two connections for uploads, one group is being prepared while the other commits.
 const UPLOADERS: usize = 2;

@@ -35,6 +35,11 @@ pub struct HqConnections {
     pub uploaders: Vec<Box<dyn SqlConnection>>,
 }
 
+impl HqConnections {
+    /// Every engine opens at least this many [readers](Self::readers).
+    pub const READERS_MIN: usize = 3;
+}
+
 /// The result of [`HeadOffice::open`].
 pub struct OpenedHq {
     pub hq: HeadOffice,

@@ -15,7 +15,7 @@ use crate::sql::{Params, SqlConnection, SqlRow, TxMode};
 use crate::{HqConnections, Result};
 
 /// The number of read connections, apart from the one for lookups.
-const READERS: usize = 3;
+const READERS: usize = HqConnections::READERS_MIN;
 /// The number of prepared statements cached per connection.
 const CACHED_STATEMENTS_MAX: usize = 256;
 

@@ -22,8 +22,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use super::Problem;
 use super::connections::Connection;
 
-/// This is less than the number of readers on either engine, so that one caller cannot occupy them all.
-const TURNS: usize = 2;
+/// One caller cannot occupy all readers.
+const TURNS: usize = hq::HqConnections::READERS_MIN - 1;
 /// The most requests in progress for one caller, if there are enough connections.
 const CALLER_REQUESTS_MAX: usize = 128;
 const STRANGERS_BYTES_MAX: usize = 32 << 20;
