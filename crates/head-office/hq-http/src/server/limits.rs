@@ -97,7 +97,7 @@ impl Admission {
         let deadline = body.due.min(Instant::now() + BODY_PAUSE_MAX);
         let chunk = timeout_at(deadline, body.chunks.next()).await;
         let chunk = chunk
-            .map_err(|_| timed_out())?
+            .map_err(|_| body_too_slow())?
             .transpose()
             .map_err(|error| {
                 Problem::bad_request(format!("The request was cut off ({error}): send it again."))
@@ -228,7 +228,7 @@ pub(super) async fn admit(
     let mut response = match (response, admission.0.refusal.get()) {
         (_, Some(problem)) => problem.clone().into_response(),
         (Ok(response), None) => response,
-        (Err(_), None) => timed_out().into_response(),
+        (Err(_), None) => unfinished().into_response(),
     };
     connection.wait();
 
@@ -257,7 +257,14 @@ fn transfer_time(bytes: usize) -> Duration {
     Duration::from_secs_f64(bytes as f64 / BYTES_PER_SECOND_MIN as f64)
 }
 
-fn timed_out() -> Problem {
-    let message = "The request took too long: send it again.";
+fn body_too_slow() -> Problem {
+    let message = "The request arrived too slowly and changed nothing: send it again.";
     Problem::new(StatusCode::REQUEST_TIMEOUT, message)
+}
+
+/// A slow body is refused earlier, so this delay is head office's own. The handler may still be running.
+fn unfinished() -> Problem {
+    let message = "Head office or its database did not respond in time. The request may still take effect: \
+                   check whether it has before you send it again.";
+    Problem::new(StatusCode::SERVICE_UNAVAILABLE, message)
 }

@@ -254,13 +254,8 @@ async fn no_number_of_operators_locks_out_those_who_can_remove_them() {
     timeout(PATIENCE, work(&chain.office, 10)).await.unwrap();
 }
 
-#[tokio::test]
-async fn slow_reads_delay_no_revocation_upload_or_probe() {
-    let mut chain = Chain::open().await;
-    let user = chain.user(OperatorRole::Admin, None).await;
-    let office = &chain.office;
-
-    // These reads occupy every reader until the sender is dropped.
+/// Runs `others` while slow reads occupy every reader.
+async fn with_readers_occupied(office: &TestHq, others: impl Future<Output = ()>) {
     let (release, released) = std::sync::mpsc::channel::<()>();
     let released = Arc::new(std::sync::Mutex::new(released));
     let reads = (0..16).map(|_| {
@@ -272,6 +267,18 @@ async fn slow_reads_delay_no_revocation_upload_or_probe() {
 
     let others = async {
         let _release = release;
+        others.await;
+    };
+    tokio::join!(join_all(reads), others);
+}
+
+#[tokio::test]
+async fn slow_reads_delay_no_revocation_upload_or_probe() {
+    let mut chain = Chain::open().await;
+    let user = chain.user(OperatorRole::Admin, None).await;
+    let office = &chain.office;
+
+    with_readers_occupied(office, async {
         for (method, path) in [("GET", "/readyz"), ("DELETE", "/v1/sessions/current")] {
             let response = chain
                 .request(&user, method, path)
@@ -284,8 +291,35 @@ async fn slow_reads_delay_no_revocation_upload_or_probe() {
         let link = office.unenrolled_link(SOUTH, SIGNING_LANE);
         let upload = timeout(PATIENCE, link.deliver(HqBatch::empty(SOUTH))).await;
         upload.unwrap().unwrap();
-    };
-    tokio::join!(join_all(reads), others);
+    })
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "waits for a minute; run with --include-ignored"]
+async fn a_request_that_the_database_leaves_waiting_is_told_to_come_back_later() {
+    let mut chain = Chain::open().await;
+    let user = chain.user(OperatorRole::Admin, None).await;
+
+    with_readers_occupied(&chain.office, async {
+        let request = chain.request(&user, "GET", "/v1/users");
+        let response = request
+            .timeout(Duration::from_mins(3))
+            .send()
+            .await
+            .unwrap();
+
+        assert_eq!(response.status(), 503);
+        assert!(response.headers().contains_key("retry-after"));
+        assert!(
+            response
+                .text()
+                .await
+                .unwrap()
+                .contains("may still take effect")
+        );
+    })
+    .await;
 }
 
 #[tokio::test]
