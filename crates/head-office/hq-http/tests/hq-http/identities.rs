@@ -43,7 +43,7 @@ use model::{ChainStore, StockTransfer, StockTransferLine, StockTransferStep};
 use money::{Currency, Quantity, Rate};
 use wire::{HqChunkSource, HqPublication, HqStockReport, HqStockRequest};
 
-use crate::office::{SIGNING_LANE, disk, open_database, store_profile, temp_dir};
+use crate::office::{SIGNING_LANE, store_profile, with_empty_hq};
 use crate::publications::rows;
 use crate::test_store::{TIME, TestStore};
 
@@ -720,32 +720,28 @@ async fn with_chain(seed: u64, test: impl AsyncFnOnce(&mut Run)) {
 }
 
 async fn with_chain_and_tax(seed: u64, tax: Record, test: impl AsyncFnOnce(&mut Run)) {
-    let dir = temp_dir();
-    let opened = open_database(dir.path(), disk(dir.path())).await;
-    opened
-        .hq
-        .publish(PublishRequest::new("Ada", vec![tax]), TIME.unix_ms + 1000)
-        .await
-        .unwrap();
+    with_empty_hq(async |hq| {
+        hq.publish(PublishRequest::new("Ada", vec![tax]), TIME.unix_ms + 1000)
+            .await
+            .unwrap();
 
-    let mut run = Run {
-        hq: opened.hq,
-        rng: Rng::with_seed(seed),
-        shops: [1, 2, 3].map(Shop::open),
-        published: BTreeMap::new(),
-        meanings: BTreeMap::new(),
-        numbers: BTreeMap::new(),
-        creations: Vec::new(),
-        next_thing: BARCODES.len(),
-        now_ms: TIME.unix_ms + 2000,
-        questions: String::new(),
-        trace: vec![format!("seed {seed}")],
-    };
+        let mut run = Run {
+            hq,
+            rng: Rng::with_seed(seed),
+            shops: [1, 2, 3].map(Shop::open),
+            published: BTreeMap::new(),
+            meanings: BTreeMap::new(),
+            numbers: BTreeMap::new(),
+            creations: Vec::new(),
+            next_thing: BARCODES.len(),
+            now_ms: TIME.unix_ms + 2000,
+            questions: String::new(),
+            trace: vec![format!("seed {seed}")],
+        };
 
-    test(&mut run).await;
-
-    drop(run);
-    opened.closed.wait().await;
+        test(&mut run).await;
+    })
+    .await;
 }
 
 async fn run_sequence(run: &mut Run) {

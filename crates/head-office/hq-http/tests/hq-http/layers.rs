@@ -15,9 +15,7 @@ use ledger::{Edit, Fact, MemoryTables, Proposal, StoreView};
 use testkit::journals::{self, Journal, usd};
 use wire::{HqChunkSource, HqPublication};
 
-use crate::office::{
-    SIGNING_LANE, TestHq, assert_contains, disk, open_database, store_profile, temp_dir,
-};
+use crate::office::{SIGNING_LANE, TestHq, assert_contains, store_profile, with_empty_hq};
 use crate::publications::rows;
 use crate::test_store::{TIME, TestStore};
 
@@ -545,28 +543,25 @@ async fn registers_and_head_office_agree_with_the_model() {
 }
 
 async fn run_sequence(seed: u64) {
-    let dir = temp_dir();
-    let opened = open_database(dir.path(), disk(dir.path())).await;
-
-    let mut run = Run {
-        hq: opened.hq,
-        rng: Rng::with_seed(seed),
-        shops: std::array::from_fn(Shop::open),
-        log: Vec::new(),
-        now_ms: TIME.unix_ms,
-        trace: vec![format!("seed {seed}")],
-    };
-    for _ in 0..STEPS {
-        run.step().await;
-    }
-    for index in 0..ZONES.len() {
-        if run.shops[index].region.is_some() {
-            run.sync(index).await;
+    with_empty_hq(async |hq| {
+        let mut run = Run {
+            hq,
+            rng: Rng::with_seed(seed),
+            shops: std::array::from_fn(Shop::open),
+            log: Vec::new(),
+            now_ms: TIME.unix_ms,
+            trace: vec![format!("seed {seed}")],
+        };
+        for _ in 0..STEPS {
+            run.step().await;
         }
-    }
-
-    drop(run);
-    opened.closed.wait().await;
+        for index in 0..ZONES.len() {
+            if run.shops[index].region.is_some() {
+                run.sync(index).await;
+            }
+        }
+    })
+    .await;
 }
 
 /// Steps, followed by what each of the three stores then sells and the stage of the last publication there. A step

@@ -1,8 +1,10 @@
 //! A test fixture that runs head office on a free local port, with a client for it.
 
 use std::path::Path;
+use std::sync::Mutex;
 
-use hq::{EntryPage, HeadOffice, HqError, QuarantinedEntry, StoreSummary, TotalRow};
+use hq::sql::SqlConnection;
+use hq::{EntryPage, HeadOffice, HqConnections, HqError, QuarantinedEntry, StoreSummary, TotalRow};
 pub use hq_http::now_ms;
 use hq_http::{HqConfig, HttpHqLink, RequestSigner, RunningHq, serve};
 use ledger::{LaneId, StoreId};
@@ -13,6 +15,7 @@ use sync::{HqLink, SyncLink};
 use tempfile::TempDir;
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile};
 
+use crate::postgres::{connect, write};
 use crate::test_store::TestStore;
 
 #[derive(derive_more::Deref)]
@@ -74,6 +77,46 @@ pub async fn open_database(dir: &Path, disk: providers::SharedDisk) -> hq::Opene
         None => HeadOffice::open(disk),
     });
     open.await.unwrap().unwrap()
+}
+
+/// Runs a test that makes one call at a time against an empty head office, on the engine under test.
+///
+/// A PostgreSQL schema and its connections take longer to create than such a test takes to run. So this opens few
+/// connections, and empties the schema for the next test.
+pub async fn with_empty_hq(test: impl AsyncFnOnce(HeadOffice)) {
+    static EMPTY_DATABASES: Mutex<Vec<String>> = Mutex::new(Vec::new());
+
+    let dir = temp_dir();
+    let reused = EMPTY_DATABASES.lock().unwrap().pop();
+    let database = reused.or_else(|| testkit::postgres::database_for(dir.path()));
+
+    let (disk, url) = (disk(dir.path()), database.clone());
+    let open = tokio::task::spawn_blocking(move || {
+        let Some(url) = url else {
+            return HeadOffice::open(disk);
+        };
+        let one = || vec![Box::new(connect(&url)) as Box<dyn SqlConnection>];
+        let connections = HqConnections {
+            lookups: one(),
+            readers: one(),
+            writers: one(),
+            uploaders: one(),
+        };
+        HeadOffice::open_with(&disk, connections)
+    });
+    let opened = open.await.unwrap().unwrap();
+
+    test(opened.hq).await;
+    opened.closed.wait().await;
+
+    let Some(url) = database else { return };
+    let empty = tokio::task::spawn_blocking(move || {
+        let tables = hq::schema_tables().into_iter();
+        let script = String::from_iter(tables.map(|it| format!("DELETE FROM {};", it.name)));
+        write(&connect(&url), |tx| tx.connection().execute_script(&script)).unwrap();
+        EMPTY_DATABASES.lock().unwrap().push(url);
+    });
+    empty.await.unwrap();
 }
 
 pub fn temp_dir() -> TempDir {
