@@ -78,13 +78,17 @@ async fn head_offices_order_that_two_disconnected_registers_receive_raises_an_ex
 
     browser.open(&hq_link(&store));
     let id = store.lanes[0].view().await.store;
-    browser.expect_at(
-        &format!("/stock/orders/new?supplier=Cloverlea&scope=store:{id}"),
-        "1 in stock",
-    );
-    browser
-        .click("css:main form[method=post] button.go")
-        .expect("Zinc Kettle");
+    let form = format!("/stock/orders/new?supplier=Cloverlea&scope=store:{id}");
+
+    // Head office refuses orders until a heartbeat has told it the store's currency. The stock can arrive first.
+    wait_until("head office accepts the order", async || {
+        browser.expect_at(&form, "1 in stock");
+        browser.click("css:main form[method=post] button.go");
+        !browser.text().contains("has not reported its currency")
+    })
+    .await;
+    assert_contains!(browser.url(), "/stock/order?");
+    browser.expect("Zinc Kettle");
 
     for lane in &store.lanes {
         browser.open(&lane_link(lane));
