@@ -23,3 +23,7 @@ mod uploads;
 mod verdicts;
 mod vote;
 mod workload;
+
+/// The system allocator would take a fifth of these tests' time.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

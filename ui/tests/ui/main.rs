@@ -6,3 +6,7 @@ mod scenes;
 mod support;
 mod update;
 mod window;
+
+/// The system allocator would take a fifth of these tests' time.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -28,3 +28,7 @@ mod signatures;
 mod stock;
 mod test_store;
 mod witness;
+
+/// The system allocator would take a fifth of these tests' time.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
