@@ -133,6 +133,37 @@ async fn a_card_payment_on_two_receipts_counts_once() {
 
 #[tokio::test]
 #[ignore = "needs root; run with --include-ignored"]
+async fn the_deposit_on_a_held_copy_of_a_finished_sale_counts_once() {
+    let Some(mut store) = LanStore::start_with_kettles().await else {
+        return;
+    };
+    let terminal = attach_terminal(&mut store, 0, &[]).await;
+    let [old, new_lane] = first_lanes(&store);
+    old.run_commands("scan kettle x 2 / with card 9.60").await;
+    old.wait_for_terminal().await;
+
+    store.isolate(0).await;
+    old.run_commands("suspend").await;
+    new_lane.complete_sale("take over 1 / cash").await;
+    store.lan.heal();
+
+    // The ticket can be missing only because it has been given up, once the store has the old lane's journal.
+    store.wait_settled().await;
+    store.wait_replicated().await;
+    new_lane
+        .wait_for_json("/v1/tickets", |tickets| *tickets == json!([]))
+        .await;
+    store.assert_consistent().await;
+
+    let report = new_lane.get_json("/v1/totals").await;
+    let by_card = json_items(&report).filter_map(|row| row["total"]["tenders"]["card"].as_i64());
+    assert_eq!(by_card.sum::<i64>(), 960, "{report}");
+    assert_eq!(reversals(terminal), [false]);
+    assert_eq!(open_exceptions(new_lane), NO_EXCEPTIONS);
+}
+
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
 async fn the_leader_voids_the_duplicate_of_a_retired_lane() {
     let Some(mut store) = LanStore::start_with_kettles().await else {
         return;

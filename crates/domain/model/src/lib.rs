@@ -154,4 +154,4 @@ pub use text::truncate_text;
 pub use time::{BusinessDay, BusinessDayError, LocalTime};
 pub use totals::{DrawerCountTotals, Sum, Sums, Tally};
 pub use unverified::{sum_unverified, unverified_key};
-pub use void::{DuplicateReceipt, PostVoid};
+pub use void::{DuplicateReceipt, ObsoleteTicket, PostVoid};

@@ -18,6 +18,16 @@ pub struct DuplicateReceipt {
     pub missing_cash_minor: i64,
 }
 
+/// A copy of a sale that is on hold, although another lane has taken the sale over or completed it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ObsoleteTicket {
+    pub ticket: String,
+    /// The number of the lane that has continued the sale.
+    pub to: u32,
+    /// The number of lines that the two copies share.
+    pub lines_taken: usize,
+}
+
 impl Receipt {
     /// Whether this receipt voids a duplicate. Such a void does not affect the drawer.
     pub fn voids_duplicate(&self) -> bool {

@@ -26,7 +26,7 @@ use decide::Decider;
 pub use cart::custom_amounts::{
     default_tax, is_reserved_code, look_up_item, untaxed, usual_age_min,
 };
-pub use cart::takeover::{reverse_stray_charge, surrender_sale};
+pub use cart::takeover::{reverse_stray_charge, surrender_sale, surrender_ticket};
 pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_decision};
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
 pub use keys::keys;

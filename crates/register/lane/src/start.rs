@@ -323,7 +323,7 @@ fn start_register_tasks(
     tasks.spawn(approvals.clone().run());
     let reservations = &register.sources.reservations;
     tasks.spawn(reservations.clone().run(register.clone()));
-    tasks.spawn(reservations.clone().void_duplicates(register.clone()));
+    tasks.spawn(reservations.clone().remove_duplicates(register.clone()));
     tasks.spawn(edits::start_scheduled(register.clone()));
     tasks.spawn(head_office::card_results::review(register.clone()));
     tasks.spawn(crate::photos::fetch(core.clone()));

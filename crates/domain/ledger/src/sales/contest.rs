@@ -8,8 +8,8 @@
 //! - A card charge or refund is one movement, however many copies list it. So is a request to the standalone terminal,
 //!   although only a manager can verify that.
 //!
-//! This module only computes. The `takeovers`, `duplicates` and `stray_charges` modules record the facts and act on the
-//! results. Amounts are in minor units, and positive if the customer paid them.
+//! This module only computes. The `takeovers`, `duplicates`, `held_copies` and `stray_charges` modules record the facts and
+//! act on the results. Amounts are in minor units, and positive if the customer paid them.
 
 use std::collections::BTreeMap;
 
@@ -26,6 +26,9 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Contest {
     pub takeovers: Vec<Takeover>,
     pub recalls: Vec<Recall>,
+    /// The tickets with which copies were put on hold. They may have been recalled since.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub held: Vec<HeldCopy>,
     pub endings: Vec<Ending>,
     /// The sale's receipts, in the order in which they were applied.
     pub completions: Vec<Completion>,
@@ -62,6 +65,14 @@ pub(crate) struct Recall {
     pub turn: u32,
     pub lane: LaneId,
     pub tenders: Vec<Tender>,
+}
+
+#[derive(PartialEq, Serialize, Deserialize)]
+pub(crate) struct HeldCopy {
+    pub ticket: String,
+    /// The number of takeovers that the copy had had.
+    pub turn: u32,
+    pub lane: LaneId,
 }
 
 /// The end of one copy of the sale.

@@ -7,6 +7,7 @@ pub(crate) mod contest;
 pub(crate) mod duplicates;
 pub(crate) mod finished;
 pub(crate) mod gift_card_claims;
+pub(crate) mod held_copies;
 pub(crate) mod open_sales;
 pub(crate) mod receipt_list;
 pub(crate) mod returns;

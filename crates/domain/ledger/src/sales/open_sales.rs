@@ -202,16 +202,22 @@ impl Rules<'_> {
                 self.record_finished_sale(entry, receipt, open.take())?
             }
             Event::Sale(SaleEvent::Surrendered { open: cart, at, .. }) => {
-                self.record_given_up(entry, cart, EndingKind::Surrendered, *at)?;
+                self.record_surrender(entry, cart, *at)?;
                 open = None;
             }
             Event::Sale(SaleEvent::CartVoided { cart, at, .. }) => {
                 self.record_voided_sale(entry, *cart, open.take(), *at)?
             }
-            Event::Sale(SaleEvent::Suspended { open: cart, at, .. }) => {
-                if open.take().is_some_and(|open| open.is_taken_over) {
-                    self.record_given_up(entry, cart, EndingKind::Held, *at)?;
+            Event::Sale(SaleEvent::Suspended {
+                ticket,
+                open: cart,
+                at,
+                ..
+            }) => {
+                if self.view().was_copied(cart.id)? {
+                    self.record_hold(entry, (ticket, cart), *at)?;
                 }
+                open = None;
             }
             _ if self.view().closes_cart(open.as_ref(), event)? => open = None,
             _ => {}
@@ -293,19 +299,13 @@ impl Rules<'_> {
         self.settle_stranded(lane, entry)
     }
 
-    /// Records the last state of a copy that can no longer be completed, because it was taken over.
-    fn record_given_up(
-        &mut self,
-        entry: &Entry,
-        cart: &Cart,
-        kind: EndingKind,
-        at: LocalTime,
-    ) -> Result<()> {
+    /// Records the last state of a copy that can no longer be completed, because another lane has continued the sale.
+    fn record_surrender(&mut self, entry: &Entry, cart: &Cart, at: LocalTime) -> Result<()> {
         let ending = Ending {
             turn: cart.takeovers,
             lane: entry.lane,
             tenders: cart.tenders.clone(),
-            kind,
+            kind: EndingKind::Surrendered,
         };
         let by = entry.id();
         self.record_ending(cart.id, ending, Cause { by, at })

@@ -15,8 +15,8 @@ use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
 use crate::sales::contest::{
-    Completion, Contest, Difference, Ending, EndingKind, PaybackOutcome, Place, Recall, Takeover,
-    is_charge, net_tenders, taken_back,
+    Completion, Contest, Difference, Ending, EndingKind, HeldCopy, PaybackOutcome, Place, Recall,
+    Takeover, is_charge, net_tenders, taken_back,
 };
 use crate::sales::finished::{FinishedRecord, cart_key};
 use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Subject, Table};
@@ -97,7 +97,13 @@ impl Rules<'_> {
             self.fence_open_sale(entry, from.lane, cart.id, turn)?;
         }
 
+        // Once a sale has been copied, each of its tickets is recorded as it is issued.
         let was_copied = contest.is_copied();
+        if !was_copied {
+            let held = self.view().held_before_takeover(from.lane, cart.id, turn)?;
+            contest.held.extend(held);
+        }
+
         contest.add_charges(entry.lane, &cart.tenders);
         contest.takeovers.push(Takeover {
             turn,
@@ -178,6 +184,34 @@ impl Rules<'_> {
         let mut contest = self.view().contest(cart)?;
         contest.add_ending(ending);
         self.assess_contest(cart, contest, cause)
+    }
+
+    /// Records that the entry's lane has put a copy of a contested sale on hold.
+    pub fn record_hold(
+        &mut self,
+        entry: &Entry,
+        (ticket, cart): (&str, &Cart),
+        at: LocalTime,
+    ) -> Result<()> {
+        let mut contest = self.view().contest(cart.id)?;
+        let (turn, lane) = (cart.takeovers, entry.lane);
+
+        contest.held.push(HeldCopy {
+            ticket: ticket.to_owned(),
+            turn,
+            lane,
+        });
+        if contest.takeover(turn).is_some() {
+            contest.add_ending(Ending {
+                turn,
+                lane,
+                tenders: cart.tenders.clone(),
+                kind: EndingKind::Held,
+            });
+        }
+
+        let by = entry.id();
+        self.assess_contest(cart.id, contest, Cause { by, at })
     }
 
     /// Records a receipt that `lane` has issued for a contested sale, after `turn` takeovers.
@@ -323,6 +357,7 @@ impl Rules<'_> {
         };
         let is_unsettled = is_reported
             || !store.due_voids(contest)?.is_empty()
+            || !store.due_surrenders(contest)?.is_empty()
             || !store.due_reversals(contest)?.is_empty();
 
         let mut carts = store.unsettled_contests()?;

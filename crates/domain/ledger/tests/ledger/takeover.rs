@@ -184,6 +184,9 @@ impl Sale {
                     at: fixed_time(),
                 }),
             ),
+            "a holds" => (0, held("S1-1", cart(0, paid))),
+            "b holds" => (1, held("S2-1", cart(1, paid))),
+            "b recalls" => (1, resumed("S2-1".to_owned(), cart(1, paid), None)),
             "b takes" => (1, takeover(0)),
             "b hears of" | "b hears that r is reversed" => (1, responded(approved(paid))),
             "b hears of none" | "b hears that r stands" => (1, responded(declined())),
@@ -569,6 +572,102 @@ fn held(ticket: &str, open: Box<Cart>) -> Event {
         by: "101".into(),
         at: fixed_time(),
     })
+}
+
+/// Returns every order of two lanes' steps that keeps each lane's own.
+fn interleavings(first: &[&'static str], second: &[&'static str]) -> Vec<Vec<&'static str>> {
+    let count = first.len() + second.len();
+    let orders = (0..count).combinations(first.len()).map(|places| {
+        let mut lanes = [second.iter(), first.iter()];
+        let steps = (0..count).flat_map(|at| lanes[usize::from(places.contains(&at))].next());
+        steps.copied().collect()
+    });
+    orders.collect()
+}
+
+#[test]
+fn a_held_copy_is_given_up_once_another_lane_has_continued_the_sale() {
+    // The steps of each lane, the lane that must give up its ticket with the tenders on it, and whether the customer paid twice.
+    let cases: [(&[&str], &[&str], _, bool); 8] = [
+        (&["a holds:x"], &["b takes:x"], Some((0, "x")), false),
+        (
+            &["a holds:x"],
+            &["b takes:x", "b finishes:x$"],
+            Some((0, "x")),
+            false,
+        ),
+        (
+            &["a holds:$"],
+            &["b takes:$", "b finishes:$x"],
+            Some((0, "$")),
+            false,
+        ),
+        (
+            &["a holds:$"],
+            &["b takes", "b finishes:$$"],
+            Some((0, "$")),
+            true,
+        ),
+        (
+            &["a finishes:x$"],
+            &["b takes:x", "b holds:x"],
+            Some((1, "x")),
+            false,
+        ),
+        (
+            &["a finishes:$$"],
+            &["b takes", "b holds:$"],
+            Some((1, "$")),
+            true,
+        ),
+        (&["a gives up:x"], &["b takes:x", "b holds:x"], None, false),
+        (
+            &["a gives up:x"],
+            &["b takes:x", "b holds:x", "b recalls:x", "b finishes:x$"],
+            None,
+            false,
+        ),
+    ];
+
+    for (first, second, expected, is_overpaid) in cases {
+        for steps in interleavings(first, second) {
+            // A lane gives up its open sale only after it has heard of the takeover.
+            if steps[0].starts_with("a gives up") {
+                continue;
+            }
+
+            let mut sale = Sale::from_steps(&steps.join(" / "));
+            let due = |sale: &Sale| {
+                ['a', 'b'].map(|it| sale.store.view().obsolete_tickets(lane(it), false).unwrap())
+            };
+            let counts = due(&sale).map(|it| it.len());
+            let holder = expected.map(|it| it.0);
+            assert_eq!(
+                counts,
+                [0, 1].map(|it| usize::from(holder == Some(it))),
+                "{steps:?}"
+            );
+
+            if let Some((holder, paid)) = expected {
+                let obsolete = due(&sale)[holder].remove(0);
+                let open = cart(holder as u32, paid);
+                sale.write(holder, resumed(obsolete.ticket, open.clone(), None));
+                sale.write(
+                    holder,
+                    Event::Sale(SaleEvent::Surrendered {
+                        open,
+                        to: obsolete.to,
+                        lines_taken: obsolete.lines_taken,
+                        at: fixed_time(),
+                    }),
+                );
+                assert!(due(&sale).iter().all(Vec::is_empty), "{steps:?}");
+            }
+
+            let reports = Vec::from_iter(is_overpaid.then_some(ExceptionKind::PaymentsDiffer));
+            assert_eq!(open_kinds(&sale.store), reports, "{steps:?}");
+        }
+    }
 }
 
 #[test]

@@ -8,10 +8,12 @@
 use catalog::Permission;
 use model::{
     CardEvent, CardOperation, CardRequest, CardResponse, CartId, Event, InheritedCardRequest,
-    ItemCommand, OpenSale, Refusal, Register, SYSTEM_EMPLOYEE_ID, SaleEvent, StrayCharge,
+    ItemCommand, ObsoleteTicket, OpenSale, Refusal, Register, SYSTEM_EMPLOYEE_ID, SaleEvent,
+    StrayCharge,
 };
 
 use crate::input::invalid_sale;
+use crate::operations::day::today;
 use crate::{Context, Decider, Decision, Result};
 
 impl Decider<'_> {
@@ -116,6 +118,43 @@ pub fn surrender_sale(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
             at: ctx.now,
         })
     }))
+}
+
+/// Recalls a copy of a sale and gives it up, which takes its payments out of the books and releases its reservations.
+///
+/// This is refused while a sale is open, and can be retried later.
+pub fn surrender_ticket(
+    register: &Register,
+    obsolete: &ObsoleteTicket,
+    ctx: &Context<'_>,
+) -> Decision {
+    if register.cart.is_some() || register.training.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+
+    // Someone may have recalled it since.
+    let Some(mut open) = ctx.queries.suspended_sale(&obsolete.ticket) else {
+        return Ok(Vec::new());
+    };
+    open.document = None;
+    open.day = today(register, ctx);
+
+    let open = Box::new(open);
+    Ok(vec![
+        Event::Sale(SaleEvent::Resumed {
+            ticket: obsolete.ticket.clone(),
+            open: open.clone(),
+            from: None,
+            by: SYSTEM_EMPLOYEE_ID.into(),
+            at: ctx.now,
+        }),
+        Event::Sale(SaleEvent::Surrendered {
+            open,
+            to: obsolete.to,
+            lines_taken: obsolete.lines_taken,
+            at: ctx.now,
+        }),
+    ])
 }
 
 /// Asks the terminal to reverse a charge that was made after another lane took over the sale. No sale waits

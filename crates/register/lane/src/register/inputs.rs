@@ -20,6 +20,8 @@ pub enum Input {
     },
     /// Another lane may have taken over the open sale.
     Surrender,
+    /// Another lane has continued a sale that is on hold.
+    SurrenderTicket(model::ObsoleteTicket),
     /// The store found that one of this lane's receipts duplicates an earlier receipt for the same sale.
     Duplicate(model::DuplicateReceipt),
     /// The store found that this lane charged a card for a sale that had been taken over.
@@ -101,6 +103,7 @@ impl Input {
             | Input::CardIntent { .. }
             | Input::AttachTerminal(_)
             | Input::Surrender
+            | Input::SurrenderTicket(_)
             | Input::Duplicate(_)
             | Input::StrayCharge(_)
             | Input::Authenticate { .. }
@@ -151,6 +154,7 @@ impl Input {
                 .collect(),
             Input::AttachTerminal(_) => Vec::new(),
             Input::Surrender => sale::surrender_sale(register, context),
+            Input::SurrenderTicket(ticket) => sale::surrender_ticket(register, ticket, context)?,
             Input::Duplicate(duplicate) => {
                 finish_decision(sale::void_duplicate(register, duplicate, context), context)?
             }
@@ -220,6 +224,7 @@ impl Input {
             | Input::CardIntent { .. }
             | Input::AttachTerminal(_)
             | Input::Surrender
+            | Input::SurrenderTicket(_)
             | Input::Duplicate(_)
             | Input::StrayCharge(_)
             | Input::Lookup { .. }

@@ -355,9 +355,9 @@ impl ReservationClient {
         }
     }
 
-    /// Voids this lane's duplicate receipts once the register has been idle for a while. The leader also voids those
-    /// of lanes that have left.
-    pub async fn void_duplicates(self, register: RegisterHandle) {
+    /// Voids this lane's duplicate receipts and gives up its obsolete tickets, once the register has been idle for a while.
+    /// The leader also does so for lanes that have left.
+    pub async fn remove_duplicates(self, register: RegisterHandle) {
         loop {
             let before = register.state.borrow().seq;
             self.core.clock.sleep(IDLE_THRESHOLD).await;
@@ -368,10 +368,14 @@ impl ReservationClient {
             let is_leader = self.core.replica.watch_status().borrow().is_leader;
             let found = self.core.state.view(|store| {
                 let lane = self.core.identity.lane;
-                let mut found = store.pending_duplicates(lane)?;
+                let mut receipts = store.pending_duplicates(lane)?;
                 if is_leader {
-                    found.extend(store.orphaned_duplicates()?);
+                    receipts.extend(store.orphaned_duplicates()?);
                 }
+                let tickets = store.obsolete_tickets(lane, is_leader)?.into_iter();
+
+                let mut found = Vec::from_iter(receipts.into_values().map(Input::Duplicate));
+                found.extend(tickets.map(Input::SurrenderTicket));
 
                 // An entry that the store has not applied yet may have reversed a payment.
                 let applied = store.lane(lane)?.map(|record| record.head);
@@ -379,12 +383,12 @@ impl ReservationClient {
                     register.flush_signal.mark_due(before);
                     found.clear();
                 }
-                Ok(found.into_values())
+                Ok(found)
             });
             // If the state is unreadable, the duplicates stay pending until the next round.
-            for duplicate in found.into_iter().flatten() {
-                if let Err(problem) = register.submit(Input::Duplicate(duplicate)).await {
-                    tracing::debug!(?problem, "a duplicate receipt was not voided yet");
+            for input in found.into_iter().flatten() {
+                if let Err(problem) = register.submit(input).await {
+                    tracing::debug!(?problem, "a duplicate was not removed yet");
                 }
             }
         }
