@@ -1005,6 +1005,7 @@ exception-unpaid-on-account = Damit wurden { $paid } auf das Konto von Kunde { $
 exception-no-card-result = Nach einem Tag hat der Zahlungsdienstleister die { $amount } nicht bestätigt. Prüfen Sie, ob das Kartenterminal { $terminal } eingeschaltet und online ist. Importieren Sie dann seinen Bericht im Backoffice unter Buchhaltung.
 exception-charged-on-retry = Die Karte wurde zuerst abgelehnt, jetzt aber mit { $amount } belastet, und die Abschreibung ist storniert. Wurde dafür eine Einzahlung erfasst und noch nicht zurückgegeben, diese auszahlen.
 exception-taken-over-twice = Der offene Verkauf von Kasse { $lane } wurde zweimal übernommen: von Kasse { $first } und von Kasse { $second }. Prüfen, ob er nur einmal abgeschlossen wurde.
+exception-held-sale-voided = Der geparkte Verkauf { $slip } wurde aufgehoben, weil Kasse { $lane } ihn übernommen hat und er dann abgebrochen wurde. Kartenzahlungen werden erstattet, und eine weitere Ausnahme nennt, ob sonst etwas offen ist. Möchte der Kunde die Ware noch, den Verkauf neu erfassen.
 exception-sale-taken-over = Kasse { $to } hat einen Verkauf von Kasse { $from } übernommen.
 exception-sale-on-receipt = Bon { $receipt } zählt ihn.
 exception-also-voided = Die andere Kasse hat ihn storniert, aber der Bon zählt. Fand der Verkauf nicht statt und wurde nichts zurückgegeben, den Bon stornieren oder zurücknehmen.

@@ -1036,6 +1036,7 @@ exception-unpaid-on-account = It paid { $paid } toward the account of customer {
 exception-no-card-result = After a day, the card processor has not confirmed the { $amount }. Check that the card terminal { $terminal } is on and online. Then import the processor’s report in the back office, under Accounting.
 exception-charged-on-retry = The card was declined at first, but has now been charged { $amount }, and the write-off is reversed. If you have recorded a pay-in for it and not yet given that back, pay it out.
 exception-taken-over-twice = The open sale at register { $lane } was taken over twice: by register { $first } and by register { $second }. Check that it was completed only once.
+exception-held-sale-voided = The held sale { $slip } was canceled, because register { $lane } took the sale over and it was then voided. Its card payments are refunded, and another exception says if anything else is owed. If the customer still wants the goods, ring them up again.
 exception-sale-taken-over = Register { $to } took over a sale from register { $from }.
 exception-sale-on-receipt = Receipt { $receipt } counts it.
 exception-also-voided = The other register has voided it, but the receipt stands. If the sale did not take place, and nothing was handed back, void or return the receipt.

@@ -1005,6 +1005,7 @@ exception-unpaid-on-account = Con ese pago se abonaron { $paid } en la cuenta de
 exception-no-card-result = Después de un día, el banco no ha confirmado los { $amount }. Compruebe que el datáfono { $terminal } está encendido y con conexión. Después importe el informe del banco en la administración, en Contabilidad.
 exception-charged-on-retry = La tarjeta se rechazó al principio, pero ahora se le cobraron { $amount }, y la pérdida se anuló. Si registró una entrada de caja por ello y aún no la devolvió, devuélvala.
 exception-taken-over-twice = La venta abierta de la caja { $lane } se retomó dos veces: en la caja { $first } y en la caja { $second }. Compruebe que se terminó una sola vez.
+exception-held-sale-voided = La venta aparcada { $slip } se canceló, porque la caja { $lane } la retomó y después se anuló. Los pagos con tarjeta se reembolsan, y otra incidencia indicará si se debe algo más. Si el cliente aún quiere los artículos, regístrelos de nuevo.
 exception-sale-taken-over = La caja { $to } retomó una venta de la caja { $from }.
 exception-sale-on-receipt = El ticket { $receipt } la cuenta.
 exception-also-voided = La otra caja la anuló, pero el ticket cuenta. Si la venta no se hizo y no se devolvió nada, anule o devuelva el ticket.

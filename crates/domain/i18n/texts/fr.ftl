@@ -1005,6 +1005,7 @@ exception-unpaid-on-account = Ce paiement a réglé { $paid } sur le compte du c
 exception-no-card-result = Après une journée, la banque n'a pas confirmé les { $amount }. Vérifiez que le terminal de paiement { $terminal } est allumé et en ligne. Importez ensuite le rapport de la banque dans le back-office, sous Comptabilité.
 exception-charged-on-retry = La carte a d'abord été refusée, mais vient d'être débitée de { $amount }, et la perte est annulée. Si vous avez saisi une entrée de caisse pour cela sans l’avoir rendue, remboursez-la.
 exception-taken-over-twice = La vente ouverte de la caisse { $lane } a été reprise deux fois : par la caisse { $first } et par la caisse { $second }. Vérifiez qu'elle n'a été terminée qu'une fois.
+exception-held-sale-voided = La vente en attente { $slip } a été supprimée, car la caisse { $lane } l’a reprise et elle a ensuite été annulée. Les paiements par carte sont remboursés, et une autre anomalie dira s’il reste quelque chose à régler. Si le client veut toujours les articles, saisissez-les de nouveau.
 exception-sale-taken-over = La caisse { $to } a repris une vente de la caisse { $from }.
 exception-sale-on-receipt = Le ticket { $receipt } la compte.
 exception-also-voided = L’autre caisse l’a annulée, mais le ticket compte. Si la vente n’a pas eu lieu et que rien n’a été rendu, annulez le ticket ou faites un retour.

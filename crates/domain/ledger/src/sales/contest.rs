@@ -73,6 +73,16 @@ pub(crate) struct HeldCopy {
     /// The number of takeovers that the copy had had.
     pub turn: u32,
     pub lane: LaneId,
+    pub state: HeldState,
+}
+
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) enum HeldState {
+    Valid,
+    /// Another lane took the copy over while it was on hold, so its ticket leads to no receipt.
+    TakenOver,
+    /// The sale has then been voided, and a manager has been told that the ticket's customer has lost it.
+    Reported,
 }
 
 /// The end of one copy of the sale.
@@ -376,6 +386,11 @@ impl Contest {
         let mut copies = self.copies();
         copies.retain(|it| it.ending.is_none() && self.takeover(it.turn).is_none());
         copies
+    }
+
+    /// Whether every copy has ended, and none with a receipt.
+    pub fn is_abandoned(&self) -> bool {
+        self.completions.is_empty() && self.open_copies().is_empty()
     }
 
     /// Returns the last known tenders of a copy.

@@ -1,12 +1,16 @@
 //! Finds the copies of a sale that are on hold, although another lane has taken the sale over or completed it.
 //!
 //! Nobody comes back for such a ticket, so its payments would count twice and its reservations would never end. The lane that
-//! issued it gives it up ([`sale::surrender_ticket`]). If that lane has left the store, the leader does.
+//! issued it gives it up ([`sale::surrender_ticket`]). If that lane has left the store, the leader does. If the sale ends without a
+//! receipt, its customer may still come back, so a manager is told.
 
+use i18n::exception;
 use model::{CartId, LaneId, ObsoleteTicket};
 
-use crate::sales::contest::{Contest, HeldCopy};
-use crate::{Result, StoreView};
+use crate::log::apply::Rules;
+use crate::sales::contest::{Contest, HeldCopy, HeldState};
+use crate::sales::takeovers::Cause;
+use crate::{ExceptionKind, Result, StoreView};
 
 impl StoreView<'_> {
     /// Returns the tickets that a lane has to give up. Those of the leader include the tickets of lanes that have left.
@@ -30,14 +34,18 @@ impl StoreView<'_> {
     ) -> Result<Vec<(LaneId, ObsoleteTicket)>> {
         let mut due = Vec::new();
         for held in &contest.held {
-            let record = self.suspended_record(&held.ticket)?;
-            if record.is_some_and(|it| it.open.is_some())
+            if self.is_on_hold(held)?
                 && let Some(ticket) = self.obsolete_ticket(contest, held)?
             {
                 due.push((held.lane, ticket));
             }
         }
         Ok(due)
+    }
+
+    fn is_on_hold(&self, held: &HeldCopy) -> Result<bool> {
+        let record = self.suspended_record(&held.ticket)?;
+        Ok(record.is_some_and(|it| it.open.is_some()))
     }
 
     fn obsolete_ticket(
@@ -90,6 +98,38 @@ impl StoreView<'_> {
 
         let mut tickets = self.suspended_sales_after(None, usize::MAX)?.into_iter();
         let found = tickets.find(|(_, open)| (open.id, open.takeovers) == (cart, turn));
-        Ok(found.map(|(ticket, _)| HeldCopy { ticket, turn, lane }))
+        Ok(found.map(|(ticket, _)| HeldCopy {
+            ticket,
+            turn,
+            lane,
+            state: HeldState::Valid,
+        }))
+    }
+}
+
+impl Rules<'_> {
+    /// Reports each ticket that was taken over, once the sale has ended without a receipt.
+    pub(crate) fn track_held_copies(&mut self, contest: &mut Contest, cause: Cause) -> Result<()> {
+        let is_abandoned = contest.is_abandoned();
+
+        for position in 0..contest.held.len() {
+            let takeover = contest.takeover(contest.held[position].turn);
+            let Some(lane) = takeover.map(|it| it.to_number) else {
+                continue;
+            };
+
+            let held = &mut contest.held[position];
+            if held.state == HeldState::Valid && self.view().is_on_hold(held)? {
+                held.state = HeldState::TakenOver;
+            }
+
+            if held.state == HeldState::TakenOver && is_abandoned {
+                let slip = &held.ticket;
+                let message = exception::HeldSaleVoided { slip, lane }.note();
+                self.raise_conflict(ExceptionKind::ResumedTwice, slip, cause.by, message)?;
+                held.state = HeldState::Reported;
+            }
+        }
+        Ok(())
     }
 }

@@ -15,8 +15,8 @@ use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
 use crate::sales::contest::{
-    Completion, Contest, Difference, Ending, EndingKind, HeldCopy, PaybackOutcome, Place, Recall,
-    Takeover, is_charge, net_tenders, taken_back,
+    Completion, Contest, Difference, Ending, EndingKind, HeldCopy, HeldState, PaybackOutcome,
+    Place, Recall, Takeover, is_charge, net_tenders, taken_back,
 };
 use crate::sales::finished::{FinishedRecord, cart_key};
 use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Subject, Table};
@@ -200,6 +200,7 @@ impl Rules<'_> {
             ticket: ticket.to_owned(),
             turn,
             lane,
+            state: HeldState::Valid,
         });
         if contest.takeover(turn).is_some() {
             contest.add_ending(Ending {
@@ -332,6 +333,7 @@ impl Rules<'_> {
                 self.track_duplicates(cart, &mut contest, cause)?;
             }
             self.track_voids(&mut contest)?;
+            self.track_held_copies(&mut contest, cause)?;
             self.withdraw_strays(&mut contest, cause.at)?;
 
             // There is nothing to report while a void or an open copy may still change the result.

@@ -671,6 +671,30 @@ fn a_held_copy_is_given_up_once_another_lane_has_continued_the_sale() {
 }
 
 #[test]
+fn a_ticket_whose_sale_was_taken_over_and_voided_is_reported_once() {
+    // The first lane gives its ticket up only after it has heard of the takeover.
+    let is_possible = |steps: &Vec<&str>| {
+        let position = |prefix| steps.iter().position(|it| it.starts_with(prefix));
+        position("b takes") < position("a resumes")
+    };
+
+    for first in [
+        ["a holds", "a resumes", "a gives up"],
+        ["a holds:x", "a resumes:x", "a gives up:x"],
+        ["a holds:$", "a resumes:$", "a gives up:$"],
+    ] {
+        let orders = interleavings(&first, &["b takes", "b voids"]);
+        for steps in orders.into_iter().filter(is_possible) {
+            let sale = Sale::from_steps(&steps.join(" / "));
+
+            let kinds = open_kinds(&sale.store).into_iter();
+            let reports = kinds.filter(|it| *it == ExceptionKind::ResumedTwice);
+            assert_eq!(reports.count(), 1, "{steps:?}");
+        }
+    }
+}
+
+#[test]
 fn a_ticket_that_a_clone_resumed_is_used_up_unless_it_only_shares_the_number() {
     for (secret, is_used_up) in [
         (cart(0, "").ticket_secret, true),
@@ -1215,7 +1239,7 @@ fn a_deposit_on_a_copy_that_was_taken_over_is_reported_once() {
     sale.step("a gives up:$");
     assert_eq!(
         sale.store.exception_kinds(),
-        [ExceptionKind::PaymentsDiffer]
+        [ExceptionKind::ResumedTwice, ExceptionKind::PaymentsDiffer]
     );
 }
 
