@@ -147,7 +147,7 @@ async fn the_deposit_on_a_held_copy_of_a_finished_sale_counts_once() {
     new_lane.complete_sale("take over 1 / cash").await;
     store.lan.heal();
 
-    // The ticket can be missing only because it has been given up, once the store has the old lane's journal.
+    // Until the store has the old lane's journal, the list of tickets is empty too.
     store.wait_settled().await;
     store.wait_replicated().await;
     new_lane

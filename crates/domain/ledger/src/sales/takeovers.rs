@@ -194,7 +194,8 @@ impl Rules<'_> {
         at: LocalTime,
     ) -> Result<()> {
         let mut contest = self.view().contest(cart.id)?;
-        let (turn, lane) = (cart.takeovers, entry.lane);
+        let turn = cart.takeovers;
+        let lane = entry.lane;
 
         contest.held.push(HeldCopy {
             ticket: ticket.to_owned(),

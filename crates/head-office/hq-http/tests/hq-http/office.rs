@@ -90,7 +90,8 @@ pub async fn with_empty_hq(test: impl AsyncFnOnce(HeadOffice)) {
     let reused = EMPTY_DATABASES.lock().unwrap().pop();
     let database = reused.or_else(|| testkit::postgres::database_for(dir.path()));
 
-    let (disk, url) = (disk(dir.path()), database.clone());
+    let disk = disk(dir.path());
+    let url = database.clone();
     let open = tokio::task::spawn_blocking(move || {
         let Some(url) = url else {
             return HeadOffice::open(disk);
