@@ -19,6 +19,8 @@ use crate::{Result, Seq, StoreView, Table};
 
 /// The number of movements after which a new page starts. A late movement joins the page of its time.
 const PAGE_ENTRIES: usize = 8;
+/// The length beyond which late movements split a page.
+const PAGE_ENTRIES_MAX: usize = 4 * PAGE_ENTRIES;
 /// An item keeps this many full pages forever, and all others until they are [`KEPT_MS`] old.
 const PAGES_KEPT_MIN: u64 = 32;
 const KEPT_MS: u64 = 400 * 24 * 60 * 60 * 1000;
@@ -141,13 +143,27 @@ impl CostPage {
         }
     }
 
+    /// Returns the second half of a page that is too long. Movements with the same key stay together.
+    fn split_if_long(&mut self) -> Option<CostPage> {
+        if self.entries.len() <= PAGE_ENTRIES_MAX {
+            return None;
+        }
+
+        let middle = self.entries[self.entries.len() / 2].key;
+        let at = self.entries.partition_point(|it| it.key < middle);
+        (at > 0).then(|| CostPage {
+            entries: self.entries.split_off(at),
+            ..CostPage::default()
+        })
+    }
+
     /// Returns whether all movements with this key belong on this page or a later one.
     fn starts_before(&self, key: CostKey) -> bool {
         self.entries.first().is_some_and(|first| first.key < key)
     }
 }
 
-/// An item's latest pages, oldest first. Each has its stored version, to tell what has changed.
+/// An item's latest pages, oldest first, and their stored versions, to tell what has changed.
 struct Window {
     pages: Vec<CostPage>,
     stored: Vec<CostPage>,
@@ -156,25 +172,33 @@ struct Window {
 }
 
 impl Window {
-    /// Adds the previous page, and returns whether there is one.
+    /// Doubles the number of pages with earlier ones, as far as they are kept. Returns whether there are any.
     fn extend(&mut self, store: &StoreView<'_>, item: &ItemId) -> Result<bool> {
-        let Some(number) = self.first.checked_sub(1) else {
-            return Ok(false);
-        };
-        let Some(page) = store.row::<CostPage>(Table::StockCosts, page_key(item, number))? else {
-            return Ok(false);
-        };
+        let mut earlier = Vec::new();
+        for number in (0..self.first).rev().take(self.pages.len()) {
+            match store.row::<CostPage>(Table::StockCosts, page_key(item, number))? {
+                Some(page) => earlier.push(page),
+                None => break,
+            }
+        }
+        earlier.reverse();
 
-        self.first = number;
-        self.stored.insert(0, page.clone());
-        self.pages.insert(0, page);
-        Ok(true)
+        self.first -= earlier.len() as u64;
+        self.stored.splice(..0, earlier.iter().cloned());
+        self.pages.splice(..0, earlier.iter().cloned());
+        Ok(!earlier.is_empty())
     }
 
+    /// Changes the page of the movement's time. One that follows all others goes to the latest page, which may be empty.
     fn apply(&mut self, key: CostKey, change: CostChange) {
-        let has_started = |page: &CostPage| page.entries.first().is_some_and(|it| it.key <= key);
-        let at = self.pages.iter().rposition(has_started).unwrap_or(0);
+        let reaches_key = |page: &CostPage| page.entries.last().is_some_and(|it| key <= it.key);
+        let latest = self.pages.len() - 1;
+        let at = self.pages.iter().position(reaches_key).unwrap_or(latest);
+
         self.pages[at].apply(key, change);
+        if let Some(second_half) = self.pages[at].split_if_long() {
+            self.pages.insert(at + 1, second_half);
+        }
     }
 
     fn is_too_short(&self) -> bool {
@@ -367,26 +391,27 @@ impl Rules<'_> {
         mut window: Window,
         history: &mut CostHistory,
     ) -> Result<()> {
-        let mut latest = window.pages.pop().unwrap_or_default();
-        for (number, (page, stored)) in
-            (window.first..).zip(window.pages.iter().zip(&window.stored))
-        {
-            if page != stored {
+        let is_full = |page: &CostPage| page.entries.len() >= PAGE_ENTRIES;
+        history.latest = window.pages.pop_if(|it| !is_full(it)).unwrap_or(CostPage {
+            opening: history.closing,
+            stocked: history.stocked,
+            entries: Vec::new(),
+        });
+
+        // The latest page was part of the item's row.
+        window.stored.pop();
+        let mut stored = window.stored.iter();
+        for (number, page) in (window.first..).zip(&window.pages) {
+            if stored.next() != Some(page) {
                 self.put_row(Table::StockCosts, page_key(item, number), page)?;
             }
         }
 
-        if latest.entries.len() >= PAGE_ENTRIES {
-            self.put_row(Table::StockCosts, page_key(item, history.full.1), &latest)?;
-            history.full.1 += 1;
-            self.drop_old_pages(item, history, latest.entries[0].key.0.ms)?;
-            latest = CostPage {
-                opening: history.closing,
-                stocked: history.stocked,
-                entries: Vec::new(),
-            };
+        if window.pages.len() > window.stored.len() {
+            history.full.1 = window.first + window.pages.len() as u64;
+            // The latest movement may have a date in the future, so the age is measured from an earlier one.
+            self.drop_old_pages(item, history, window.pages[0].entries[0].key.0.ms)?;
         }
-        history.latest = latest;
         Ok(())
     }
 

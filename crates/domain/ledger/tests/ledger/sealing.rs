@@ -65,25 +65,34 @@ fn only_the_indexes_of_segments_grow_with_history() {
     let (mut store, mut a) = one_lane();
     store.change_records(records());
     let mut counts = Vec::new();
-    for day in 0..60 {
+    let mut cost_bytes = Vec::new();
+    // The store trades every other week, so that its first stock movements have expired by the 35th day of trading.
+    for day in (0..60).map(|turn| turn * 14) {
         let hlc = Hlc {
             wall_ms: fixed_time().unix_ms + day * DAY_MS,
             counter: 0,
         };
         let sales = (1..=8).map(|number| {
-            let mut sale = sale(day * 8 + number, "700");
+            let mut sale = sale(day / 14 * 8 + number, "700");
             sale.priced_at.unix_ms = hlc.wall_ms;
             a.write_at(hlc, completed_fact(sale))
         });
         store.ingest_signed(sales.collect());
         store.seal_until(day);
         counts.push(Table::ALL.map(|table| store.row_count(table)));
+
+        let costs = store.rows(Table::StockCosts);
+        cost_bytes.push(costs.iter().map(|(_, row)| row.len()).sum::<usize>());
     }
+
+    // Larger numbers take a few more bytes.
+    assert!(cost_bytes[59] < cost_bytes[34] * 11 / 10, "{cost_bytes:?}");
     for (at, table) in Table::ALL.into_iter().enumerate() {
         let allowed = match table {
             Table::HashAt => continue,
             Table::Segment | Table::SealedNumbers | Table::SealedDay => 25,
-            Table::SealedPurchases => 1,
+            // One row for each half year.
+            Table::SealedPurchases => 2,
             _ => 0,
         };
         assert!(counts[59][at] <= counts[34][at] + allowed, "{table:?}");

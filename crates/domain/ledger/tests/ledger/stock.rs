@@ -3,6 +3,7 @@
 mod merged;
 mod ordering;
 mod shelf;
+mod values;
 
 use ledger::{
     Edit, ExceptionKind, Fact, Hlc, LaneId, StockNews, StoreId, WorksheetLine, WorksheetRow,
