@@ -112,7 +112,8 @@ pub async fn run(args: &BenchHistoryArgs) -> Result<Report> {
 
 async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> Result<()> {
     let inventory = InMemoryCatalog::new(&data.products, 0);
-    let mut file = "item_id,description,department,price,tax,cost,stock\n".to_owned();
+    // Stock and costs would be dated today, after all of the history.
+    let mut file = "item_id,description,department,price,tax\n".to_owned();
     for (id, item) in &inventory.items {
         let catalog::Item {
             description,
@@ -122,7 +123,7 @@ async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> Result<()
         } = item;
         // The generated history uses these ids, without the store's tag.
         let id = catalog::RecordId::exact_code(id);
-        file += &format!("{id},{description},\"{department}\",{price},standard,0.65,100000\n");
+        file += &format!("{id},{description},\"{department}\",{price},standard\n");
     }
     let lane = store::create_lane(dir, file.into_bytes()).await?;
     let id = lane.view().await.store;

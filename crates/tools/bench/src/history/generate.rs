@@ -7,12 +7,14 @@ use std::path::Path;
 use std::sync::{Arc, mpsc};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
+use catalog::ItemId;
 use harness::history::{EntryChain, ROWS_MAX, copy_tables, lane_started, to_fact};
 use ledger::{
     Decision, Departure, DepartureReason, Ed25519LaneKey, Entry, Fact, MemoryTables, Outcome,
     Proposal, StoreView,
 };
-use model::{Command, DrawerCommand, LocalTime, StoreId};
+use model::{Command, DrawerCommand, Event, LocalTime, StockEvent, StockOperation, StoreId};
+use money::{Currency, UnitCost};
 use promotions::Basket;
 use reports::ReportFile;
 use storage::{FileDisk, Journal, Segment, StateDb};
@@ -23,6 +25,9 @@ use crate::sale::{BenchRegister, InMemoryCatalog};
 const DAY_MS: u64 = 86_400_000;
 const OPENS_AT_MS: u64 = DAY_MS / 3;
 const OPEN_MS: u64 = DAY_MS / 2;
+/// The time before the first day in which the opening stock is received.
+const DELIVERY_MS: u64 = 3 * DAY_MS;
+const DELIVERED_MILLI: i64 = 100_000_000;
 const SALE_LINES: usize = 10;
 /// The number of entries that are added to the reports at once.
 const REPORT_ENTRIES: usize = 100_000;
@@ -108,6 +113,27 @@ impl<'a> PastStore<'a> {
         self.ingest(lane.write([lane_started(name)]))?;
         self.lanes.push(lane);
         Ok(())
+    }
+
+    /// Receives enough of each item for the whole history.
+    fn deliver(&mut self, items: &[&ItemId]) -> Result<()> {
+        let lane = &mut self.lanes[0];
+        let at = lane.register.now;
+        let deliveries = items.iter().map(|&item| StockEvent::StockMoved {
+            item: item.clone(),
+            code: item.0.clone(),
+            operation: StockOperation::Receive { reference: None },
+            milli: DELIVERED_MILLI,
+            before_milli: None,
+            lot: None,
+            cost: Some(UnitCost::per_unit(65, 1000, Currency::USD)),
+            booked: None,
+            by: harness::sample::employees()[0].number.as_str().into(),
+            at,
+        });
+
+        let entries = lane.write(deliveries.map(Event::Stock).map(to_fact));
+        self.ingest(entries)
     }
 
     fn trade(&mut self, day_ms: u64, baskets: &[Basket]) -> Result<()> {
@@ -205,9 +231,11 @@ pub async fn write(
         let mut register = BenchRegister::open(inventory, &book)?;
         register.store = id;
         register.lane_number = number;
-        register.now = LocalTime::utc(first_ms);
+        register.now = LocalTime::utc(first_ms - DELIVERY_MS);
         store.admit(register)?;
     }
+    store.deliver(&items)?;
+
     let reports = ReportFile::open(&dir.join("reports.db"), id, "")?;
     let (batches, queue) = mpsc::sync_channel::<Vec<Entry>>(1);
     let reporting = std::thread::spawn(move || {
