@@ -43,8 +43,9 @@ const OVERLOAD_PAUSE_MS: u16 = 1_250;
 const OVERLOAD_DURATION: Duration = Duration::from_secs(3);
 /// A step of the reports waits until no more than this many uploads are in progress.
 const UPLOADS_BEFORE_REPORTS_MAX: usize = UPLOADS_MAX / 2;
-/// The longest that a step waits, so that the reports advance under any load.
-const REPORT_DELAY_MAX: Duration = Duration::from_secs(1);
+/// The longest that a step waits, so that the reports advance under any load. A step covers many stores, so a short
+/// wait would leave the reports much of the time that the uploads need.
+const REPORT_DELAY_MAX: Duration = Duration::from_secs(10);
 const REPORT_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 static UNPACKED_BYTES: Semaphore = Semaphore::const_new(UNPACKED_BYTES_MAX);
