@@ -11,8 +11,9 @@ const ABOUT: &str = "Head office's API for operators and programs. Each operatio
  token needs. Lists are paged: pass a page's `next` as `after` to get the following page.";
 
 const ABOUT_PROBLEMS: &str = "The request failed. 401: the token is missing, expired or revoked. 403: the token lacks \
- the scope or the region. 404: not found. 409: the current state does not allow it. 503: send it \
- again after the number of seconds in Retry-After.";
+ the scope or the region. 404: not found. 409: the current state does not allow it. 503: try \
+ again after the number of seconds in Retry-After. Unless the message says that nothing was changed, the request \
+ may still take effect.";
 
 #[derive(Default)]
 pub(super) struct Description {
