@@ -24,8 +24,8 @@ enum SpaceLimit {
 }
 
 impl SpaceLimit {
-    /// Moves a stopped lane's data directory to a small disk. Returns `None` if this user cannot mount one.
-    fn mount_small_disk(dir: &Path) -> Option<SpaceLimit> {
+    /// Moves a stopped process's data directory to a small disk. Returns `None` if this user cannot mount one.
+    fn mount_small_disk(dir: &Path, copy: fn(&Path, &Path)) -> Option<SpaceLimit> {
         let away = dir.with_extension("away");
         std::fs::rename(dir, &away).expect("a folder");
         std::fs::create_dir(dir).expect("a folder");
@@ -33,7 +33,7 @@ impl SpaceLimit {
             "mount",
             &["-t", "tmpfs", "-o", "size=64m", "tmpfs", path_str(dir)],
         );
-        clone_disk(&away, dir);
+        copy(&away, dir);
         mounted.then(|| SpaceLimit::Disk {
             mount: dir.to_owned(),
         })
@@ -41,12 +41,7 @@ impl SpaceLimit {
 
     fn fill(&self, lane: &Lane) {
         match self {
-            SpaceLimit::Disk { mount } => {
-                let mut file = File::create(mount.join("filler")).expect("a file");
-                for block in [&[0; 65536][..], &[0; 512], &[0; 1]] {
-                    while file.write_all(block).is_ok() {}
-                }
-            }
+            SpaceLimit::Disk { mount } => fill_disk(mount),
             SpaceLimit::FileSize => limit_files(lane, "1:"),
         }
     }
@@ -66,6 +61,13 @@ impl Drop for SpaceLimit {
         if let SpaceLimit::Disk { mount } = self {
             succeeds("umount", &["-l", path_str(mount)]);
         }
+    }
+}
+
+fn fill_disk(mount: &Path) {
+    let mut file = File::create(mount.join("filler")).expect("a file");
+    for block in [&[0; 65536][..], &[0; 512], &[0; 1]] {
+        while file.write_all(block).is_ok() {}
     }
 }
 
@@ -135,7 +137,7 @@ async fn a_lane_with_a_full_disk_stops_and_resumes_when_space_is_freed() {
     let mut store = start_store(3, true).await;
     store.lanes[2].stop();
     let dir = store.lane_dir(3);
-    let space = SpaceLimit::mount_small_disk(&dir);
+    let space = SpaceLimit::mount_small_disk(&dir, clone_disk);
     store.lanes[2] = Lane::start(&launcher_via(&IGNORE_XFSZ), &dir, &[]).await;
     store.wait_connected().await;
     let space = space.unwrap_or_else(|| {
@@ -204,7 +206,7 @@ async fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
     let mut store = start_store(2, false).await;
     let dir = store.lane_dir(2);
     store.lanes[1].stop();
-    let Some(space) = SpaceLimit::mount_small_disk(&dir) else {
+    let Some(space) = SpaceLimit::mount_small_disk(&dir, clone_disk) else {
         return testkit::skip("permission to mount a disk");
     };
     store.lanes[1].reopen(&[]).await;
@@ -234,4 +236,55 @@ async fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
     store.assert_verified();
     assert_eq!(store.receipt_count().await, 3);
     store.lanes[1].stop();
+}
+
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn head_office_revokes_every_kind_of_access_on_a_full_disk() {
+    let mut store = start_store(2, true).await;
+    store.hq_process().kill();
+    let Some(_space) = SpaceLimit::mount_small_disk(&store.hq_dir(), copy_dir) else {
+        return testkit::skip("permission to mount a disk");
+    };
+    store.start_hq().await;
+
+    let run = |store: &Store, line: &str| run_hq_command(store, &Vec::from_iter(line.split(' ')));
+    let password = store.write("password", "a long enough password");
+    let add_user = format!("user add eve --role admin --password-file {password}");
+    success(run(&store, &add_user));
+    let issued = success(run(&store, "token create erp --scope read"));
+    let stolen = identity(&store.lane_dir(2));
+
+    let revocations = [
+        format!("token revoke {}", json_str(&issued["token"]["id"])),
+        "user remove eve".to_owned(),
+        format!("revoke --store {} --lane {}", stolen.store, stolen.lane),
+        format!("revoke --store {} --all-lanes", stolen.store),
+    ];
+    for revocation in revocations {
+        // Other writes use up the room that the write-ahead log still has.
+        fill_disk(&store.hq_dir());
+        let refused = (0..COMMANDS_MAX)
+            .map(|_| run(&store, "token create filler --scope read"))
+            .find(|(code, _)| *code != 0);
+        assert_fails(refused.expect("the disk is full"), "the disk is full");
+
+        success(run(&store, &revocation));
+    }
+
+    // Head office needs space to start.
+    store.hq_process().kill();
+    write_file(store.hq_dir().join("filler"), "");
+    store.start_hq().await;
+
+    let request = http().get(format!("{}/v1/stores", store.hq_url()));
+    let response = request.bearer_auth(json_str(&issued["secret"])).send();
+    assert_eq!(response.await.expect("a response").status(), 401);
+
+    let users = success(run(&store, "user list"));
+    assert_eq!(json_items(&users["users"]).count(), 0);
+
+    let keys = success(run(&store, &format!("keys --store {}", stolen.store)));
+    let standings = json_items(&keys["keys"]).map(|key| json_str(&key["standing"]));
+    assert_eq!(Vec::from_iter(standings), ["revoked"; 2]);
 }

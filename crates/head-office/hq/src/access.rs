@@ -271,7 +271,7 @@ impl HeadOffice {
     /// Revokes a token or ends a session. Repeating this changes nothing.
     pub async fn revoke_token(&self, actor: &Actor, id: String, now_ms: u64) -> Result<()> {
         let actor = actor.clone();
-        self.write(move |tx| {
+        self.write_revocation(move |tx| {
             let sql =
                 "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
                               revoked_ms

@@ -345,7 +345,7 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<()> {
         let actor = actor.clone();
-        self.write(move |tx| {
+        self.write_revocation(move |tx| {
             authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
             tx.lock_store(store)?;
             let before = Keyring::load(tx, store)?;

@@ -76,7 +76,7 @@ impl HeadOffice {
         migrate(writer.as_ref())?;
         crate::copies::check_in_service(writer.as_ref())?;
 
-        let (queues, workers) = workers::start(connections);
+        let (queues, workers) = workers::start(connections, disk);
         let hq = HeadOffice {
             queues,
             verifier: Arc::new(Ed25519Verifier),

@@ -179,7 +179,7 @@ impl HeadOffice {
 
         check_name(&name)?;
         let actor = actor.clone();
-        self.write(move |tx| {
+        self.write_revocation(move |tx| {
             if tx.execute("DELETE FROM account WHERE name = $1", params![name])? == 0 {
                 bail!(
                     NotFound,

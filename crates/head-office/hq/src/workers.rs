@@ -8,6 +8,7 @@
 
 use std::sync::Arc;
 
+use providers::{Disk, SharedDisk};
 use tokio::sync::{Mutex, Semaphore, mpsc, oneshot};
 use wire::HqAck;
 
@@ -59,6 +60,7 @@ impl<F: Fn(&Tx<'_>) -> Result<T> + Send, T: Send> Call for PendingCall<F, T> {
 
 enum Job {
     Call(Box<dyn Call>),
+    Revocation(Box<dyn Call>),
     Upload(Box<Upload>, Reply<HqAck>),
     EmptyLog(Reply<()>),
 }
@@ -91,6 +93,18 @@ impl HeadOffice {
     ) -> Result<T> {
         submit(&self.queues.writes, |reply| {
             Job::Call(pending_call(body, reply))
+        })
+        .await
+    }
+
+    /// Like [`HeadOffice::write`], for a change that ends someone's access. It may use the disk's reserved space, so
+    /// that a full disk does not keep a stolen credential valid.
+    pub(crate) async fn write_revocation(
+        &self,
+        body: impl Fn(&Tx<'_>) -> Result<()> + Send + 'static,
+    ) -> Result<()> {
+        submit(&self.queues.writes, |reply| {
+            Job::Revocation(pending_call(body, reply))
         })
         .await
     }
@@ -155,7 +169,7 @@ fn queue<J>() -> (mpsc::Sender<J>, Inbox<J>) {
     (sender, Arc::new(Mutex::new(receiver)))
 }
 
-pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
+pub(crate) fn start(connections: HqConnections, disk: &SharedDisk) -> (Queues, Vec<HqWorker>) {
     let mut workers: Vec<HqWorker> = Vec::new();
     let mut start_readers = |connections: Vec<_>, calls_max| {
         let (calls, inbox) = queue();
@@ -170,7 +184,8 @@ pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
     let mut start_writers = |connections: Vec<_>, weight_max| {
         let (jobs, inbox) = queue();
         for connection in connections {
-            workers.push(Box::pin(run_writer(connection, inbox.clone(), weight_max)));
+            let writer = run_writer(connection, disk.clone(), inbox.clone(), weight_max);
+            workers.push(Box::pin(writer));
         }
         jobs
     };
@@ -216,7 +231,12 @@ async fn run_reader(
     }
 }
 
-async fn run_writer(connection: Box<dyn SqlConnection>, inbox: Inbox<Job>, weight_max: usize) {
+async fn run_writer(
+    connection: Box<dyn SqlConnection>,
+    disk: SharedDisk,
+    inbox: Inbox<Job>,
+    weight_max: usize,
+) {
     loop {
         let mut group = Group::default();
         {
@@ -231,12 +251,32 @@ async fn run_writer(connection: Box<dyn SqlConnection>, inbox: Inbox<Job>, weigh
                 group.push(job);
             }
         }
+
+        let revocations = std::mem::take(&mut group.revocations);
         let waiting = std::mem::take(&mut group.waiting_for_empty_log);
         group.commit(connection.as_ref());
+
+        // These come last, so that removing an account also ends a token that it has just created.
+        for revocation in revocations {
+            commit_revocation(connection.as_ref(), disk.as_ref(), revocation);
+        }
+
         for reply in waiting {
             let _ = reply.send(connection.empty_log());
         }
     }
+}
+
+/// Commits a revocation in a transaction of its own, so that no other job takes the reserved space.
+fn commit_revocation(connection: &dyn SqlConnection, disk: &dyn Disk, mut call: Box<dyn Call>) {
+    let mut write = || write_alone(connection, &mut |tx| call.run(tx));
+
+    let mut outcome = write();
+    if matches!(&outcome, Err(HqError::Storage(error)) if error.is_retryable()) {
+        disk.retry_with_reserve(&mut || outcome = write());
+    }
+
+    call.finish(outcome);
 }
 
 /// Runs `body` in a write transaction of its own, and again after a deadlock.
@@ -258,6 +298,7 @@ pub(crate) fn write_alone(
 struct Group {
     calls: Vec<Box<dyn Call>>,
     uploads: Vec<(Box<Upload>, Reply<HqAck>)>,
+    revocations: Vec<Box<dyn Call>>,
     waiting_for_empty_log: Vec<Reply<()>>,
     weight: usize,
 }
@@ -267,6 +308,7 @@ impl Group {
         self.weight += 1;
         match job {
             Job::Call(call) => self.calls.push(call),
+            Job::Revocation(call) => self.revocations.push(call),
             Job::EmptyLog(reply) => self.waiting_for_empty_log.push(reply),
             Job::Upload(upload, reply) => {
                 self.weight += upload.batch.entry_count();

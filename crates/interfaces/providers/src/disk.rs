@@ -39,7 +39,7 @@ pub trait Disk: Send + Sync + 'static {
     /// preserved. This is a best-effort optimization.
     fn preallocate(&self, _file: &str, _bytes: u64) {}
     /// Calls `retry` while the disk's reserved space is available, or does nothing if there is none. Use this
-    /// to repeat a small write that failed and without which the lane cannot start.
+    /// to repeat a small write that failed and that cannot wait, such as one without which the lane cannot start.
     fn retry_with_reserve(&self, _retry: &mut dyn FnMut()) {}
     /// Returns the free space in bytes, if that is known.
     fn free_bytes(&self) -> Option<u64> {

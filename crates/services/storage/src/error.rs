@@ -86,7 +86,8 @@ impl StorageError {
         }
     }
 
-    pub(crate) fn is_retryable(&self) -> bool {
+    /// Returns whether this is a failed write that can succeed once the disk has space.
+    pub fn is_retryable(&self) -> bool {
         matches!(
             self,
             StorageError::NotDurable {

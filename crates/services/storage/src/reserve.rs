@@ -1,4 +1,4 @@
-//! Disk space that is kept in reserve so that a lane can start on a full disk.
+//! Disk space that is kept in reserve so that a lane can start on a full disk, and head office can revoke access.
 //!
 //! SQLite cannot even read a database without creating its shared-memory file, and clients find a lane through
 //! small files that it writes at startup. These writes may borrow from the reserve. Any other writer can take
@@ -47,7 +47,7 @@ pub(crate) fn lend<T>(dir: &Path, bytes: u64, write: impl FnOnce() -> T) -> Opti
     file.set_len(kept).ok()?;
     let written = write();
     if let Err(error) = fill(&file) {
-        tracing::warn!(%error, "the lane is using its reserved disk space");
+        tracing::warn!(%error, "part of the reserved disk space is in use");
     }
     Some(written)
 }

@@ -159,7 +159,7 @@ pub fn serve(config: HqConfig) -> BoxFuture<'static, Result<RunningHq, ServeErro
 }
 
 async fn start_server(config: HqConfig) -> Result<RunningHq, ServeError> {
-    let disk: SharedDisk = Arc::new(FileDisk::new(config.dir)?);
+    let disk: SharedDisk = Arc::new(FileDisk::new(&config.dir)?);
     let token = token::load_or_create(disk.as_ref())?;
     let connections_max = fit_open_file_limit(config.connections_max);
     let (listener, local_addr) = listen(config.listen)?;
@@ -170,6 +170,10 @@ async fn start_server(config: HqConfig) -> Result<RunningHq, ServeError> {
     let public = HqAddress::new(public_url, tls.as_ref().and_then(|tls| tls.fingerprint))?;
     let operator = OperatorClient::new(&address, &token)?;
     disk.write(ADDRESS_FILE, address.to_string().as_bytes())?;
+    if let Err(error) = storage::fill_reserve(&config.dir) {
+        tracing::warn!(%error, "cannot reserve disk space for revocations");
+    }
+
     let (running, stopped) = watch::channel(());
     let metrics = Arc::new(Metrics::new());
     let state = AppState {
