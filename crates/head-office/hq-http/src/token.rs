@@ -1,9 +1,13 @@
 //! The admin token, with which the first accounts are created. It is generated at the first start, stored in a
 //! file that only its owner can read, and valid only at the process that uses that data directory.
 
+use hq::HeadOffice;
 use providers::Disk;
 
-use crate::{ADMIN_TOKEN_FILE, ServeError};
+use crate::{ADMIN_TOKEN_FILE, ServeError, now_ms};
+
+/// The file that holds a hash of the token with which this directory last ran.
+const LAST_TOKEN_FILE: &str = "admin-token.last";
 
 const TOKEN_BYTES: usize = 32;
 
@@ -33,6 +37,30 @@ pub fn load_or_create(disk: &dyn Disk) -> Result<String, ServeError> {
         return Err(bad("it contains spaces or invalid characters"));
     }
     Ok(token.to_owned())
+}
+
+/// If the token has been replaced, ends the credentials that it could have issued, because it may have leaked.
+pub async fn revoke_if_replaced(
+    disk: &dyn Disk,
+    hq: &HeadOffice,
+    token: &str,
+) -> Result<(), ServeError> {
+    let hash = blake3::derive_key("lanemesh admin token", token.as_bytes());
+
+    match disk.read(LAST_TOKEN_FILE)? {
+        Some(last) if last == hash => return Ok(()),
+        Some(_) => {
+            hq.end_admin_credentials(ADMIN_TOKEN_FILE, now_ms()).await?;
+            tracing::warn!(
+                "the admin token was replaced, so its sessions, tokens and enrollment codes have \
+                 ended. Check `lanemesh hq user list` for accounts that you do not know"
+            );
+        }
+        // A new directory can belong to a restored database, or to one that other processes use.
+        None => {}
+    }
+
+    Ok(disk.write(LAST_TOKEN_FILE, &hash)?)
 }
 
 /// A token that can be compared in constant time.

@@ -87,16 +87,15 @@ fn cancel_codes(tx: &Tx<'_>, issuer: &str) -> Result<()> {
     tx.run(sql, params![issuer])
 }
 
-/// Ends an operator's sessions, the tokens that they created, and the enrollment codes from either.
-pub(crate) fn end_credentials(tx: &Tx<'_>, account: &str) -> Result<()> {
-    let user = format!("user:{account}");
+/// Ends the sessions and tokens that an actor has created, and the enrollment codes from the actor or from those.
+pub(crate) fn end_credentials(tx: &Tx<'_>, issuer: &str) -> Result<()> {
     let sql = "DELETE FROM api_token WHERE created_by = $1
                RETURNING id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
                          revoked_ms";
-    for token in tx.fetch::<HqToken>(sql, params![user])? {
+    for token in tx.fetch::<HqToken>(sql, params![issuer])? {
         cancel_codes(tx, &token.actor().name)?;
     }
-    cancel_codes(tx, &user)
+    cancel_codes(tx, issuer)
 }
 
 /// A request for a program token.

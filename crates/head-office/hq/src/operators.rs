@@ -186,7 +186,7 @@ impl HeadOffice {
                     "there is no account {name}: see `lanemesh hq user list`"
                 );
             }
-            end_credentials(tx, &name)?;
+            end_credentials(tx, &format!("user:{name}"))?;
             tx.audit(&actor.name, "user.remove", &name, now_ms)
         })
         .await
@@ -227,6 +227,18 @@ impl HeadOffice {
         };
         self.write(move |tx| issue(tx, &secret, token.clone(), "user.sign-in"))
             .await
+    }
+
+    /// Ends the sessions, tokens and enrollment codes that came from an admin token, whose actor is named `issuer`.
+    pub async fn end_admin_credentials(&self, issuer: &'static str, now_ms: u64) -> Result<()> {
+        self.write_revocation(move |tx| {
+            end_credentials(tx, issuer)?;
+            end_credentials(tx, &format!("user:{ADMIN_SESSION_NAME}"))?;
+
+            let detail = "its sessions, tokens and enrollment codes have ended";
+            tx.audit(issuer, "admin-token.replace", detail, now_ms)
+        })
+        .await
     }
 
     /// Counts and audits a sign-in attempt, and returns the credentials to check. Returns `None` if the account

@@ -164,6 +164,7 @@ async fn start_server(config: HqConfig) -> Result<RunningHq, ServeError> {
     let connections_max = fit_open_file_limit(config.connections_max);
     let (listener, local_addr) = listen(config.listen)?;
     let opened = open_database(config.database, disk.clone()).await?;
+    token::revoke_if_replaced(disk.as_ref(), &opened.hq, &token).await?;
     let tls = ServerTls::load(&opened.hq, &config.tls, config.listen).await?;
     let address = local_address(local_addr, tls.as_ref())?;
     let public_url = config.public_url.as_deref().unwrap_or(address.url());

@@ -262,6 +262,47 @@ async fn the_data_directory_gives_only_its_owner_access() {
 }
 
 #[tokio::test]
+async fn replacing_the_admin_token_ends_what_it_has_issued() {
+    for replacement in [None, Some("a-token-of-our-own-choice")] {
+        let office = TestHq::open().await;
+        let session: IssuedHqToken = office.submit("/v1/sessions/admin", &json!({})).await;
+        let own = token(&office, &[Stores], None).await;
+
+        let hq = office.hq();
+        let request = || token_request(&[Stores], None, 1);
+        let [signed_in, ada] = [
+            session.token.actor(),
+            admin::Actor::unrestricted("user:ada"),
+        ];
+        let of_session = hq.create_token(&signed_in, request(), [1; 32], now_ms());
+        let of_session = of_session.await.unwrap();
+        let of_ada = hq.create_token(&ada, request(), [2; 32], now_ms());
+        let of_ada = of_ada.await.unwrap();
+
+        let issued = [session, own, of_session, of_ada];
+        let are_valid = async |office: &TestHq| {
+            let mut are_valid = Vec::new();
+            for token in &issued {
+                let found = office.hq().find_token(&token.secret, now_ms()).await;
+                are_valid.push(found.unwrap().is_some());
+            }
+            are_valid
+        };
+
+        let office = office.restart().await;
+        assert_eq!(are_valid(&office).await, [true; 4]);
+
+        let file = office.dir.path().join(hq_http::ADMIN_TOKEN_FILE);
+        match replacement {
+            Some(token) => std::fs::write(file, token).unwrap(),
+            None => std::fs::remove_file(file).unwrap(),
+        }
+        let office = office.restart().await;
+        assert_eq!(are_valid(&office).await, [false, false, false, true]);
+    }
+}
+
+#[tokio::test]
 async fn removing_an_operator_ends_their_tokens_and_enrollment_codes() {
     let office = TestHq::open().await;
     let hq = office.hq();
