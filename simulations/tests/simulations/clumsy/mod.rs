@@ -35,7 +35,10 @@ use world::World;
 async fn shift(seed: u64, executor: Executor, screen: SharedScreen) {
     let log = tempfile::NamedTempFile::new().unwrap();
     let filter: Targets = "debug,openraft=warn".parse().unwrap();
-    let layer = fmt::layer().with_writer(log.reopen().unwrap());
+    // The microseconds of a timestamp have six digits, like the PIN that must not be in the log.
+    let layer = fmt::layer()
+        .without_time()
+        .with_writer(log.reopen().unwrap());
     let _log =
         tracing::subscriber::set_default(tracing_subscriber::registry().with(filter).with(layer));
 
