@@ -181,6 +181,10 @@ pub async fn connect(
         timeouts: Arc::new(parts.timeouts.clone()),
         backups: parts.backups.clone(),
     };
+
+    // The saved contacts may include a retired lane, which no task may believe even once.
+    members::update_address_book(&core, &core.lanes()?, &core.known_lanes()?)?;
+
     core.refresh_head_office();
     let start = standing::classify_start(&core)?;
 

@@ -144,12 +144,7 @@ impl MembershipTracker {
         committed: &[LaneRecord],
         lanes: &[LaneRecord],
     ) -> Result<(), LaneError> {
-        let core = &self.core;
-        // Retiring a lane also ends the certificates that it signed for lanes which the manager did not see.
-        let introduced = core.address_book.introduced();
-        let certified = core.state.view(|store| store.lanes_with(&introduced))?;
-        let is_admitted = committed.iter().any(|lane| lane.lane == core.identity.lane);
-        core.address_book.set_lanes(lanes, &certified, is_admitted);
+        update_address_book(&self.core, committed, lanes)?;
 
         let own = lanes
             .iter()
@@ -235,6 +230,21 @@ impl MembershipTracker {
         });
         join_all(requests).await;
     }
+}
+
+/// Tells the address book who is a member and who has left. `known` also has the lanes whose certificates have not
+/// been committed yet.
+pub fn update_address_book(
+    core: &Core,
+    committed: &[LaneRecord],
+    known: &[LaneRecord],
+) -> Result<(), LaneError> {
+    // Retiring a lane also ends the certificates that it signed for lanes which the manager did not see.
+    let introduced = core.address_book.introduced();
+    let certified = core.state.view(|store| store.lanes_with(&introduced))?;
+    let is_admitted = committed.iter().any(|lane| lane.lane == core.identity.lane);
+    core.address_book.set_lanes(known, &certified, is_admitted);
+    Ok(())
 }
 
 /// Announces this lane at startup and whenever its addresses change. If a router assigns new addresses,
