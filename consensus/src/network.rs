@@ -202,7 +202,7 @@ impl Connection {
             let chunk = self
                 .shared
                 .snapshots
-                .request(move |_| file.read_chunk(&wanted));
+                .request(move |worker| worker.read_chunk(&file, &wanted));
             let chunk = chunk.await.map_err(|error| NetworkError::new(&error))?;
 
             let body = RaftRequest::SnapshotChunk {

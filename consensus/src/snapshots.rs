@@ -112,6 +112,19 @@ pub struct Worker {
 }
 
 impl Worker {
+    /// Reads a chunk for a receiver. A damaged snapshot is replaced, so that the next transfer can succeed.
+    pub fn read_chunk(
+        &self,
+        file: &SnapshotFile,
+        request: &ChunkRequest,
+    ) -> Result<Vec<u8>, StorageError> {
+        let chunk = file.read_chunk(request);
+        if chunk.is_err() {
+            self.snapshots.replace_if_damaged(&self.state)?;
+        }
+        chunk
+    }
+
     /// Starts or resumes receiving the snapshot that `seal` describes.
     pub fn begin(&mut self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
         let current = self.snapshots.current();
@@ -181,7 +194,7 @@ pub fn read_position(
 
 /// Reads openraft's snapshot metadata from the snapshot file.
 pub fn to_openraft_snapshot(file: SnapshotFile) -> io::Result<RaftSnapshot> {
-    let (applied, last_membership) = read_position(|name| file.read_private(name))?;
+    let (applied, last_membership) = read_position(|name| Ok(file.private_value(name)))?;
     let meta = SnapshotMeta {
         last_log_id: failpoints::instead(
             "snapshot-lacks-its-last-entries",

@@ -371,6 +371,55 @@ async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
     }
 }
 
+/// Destroys a sector of this page in every snapshot, and returns whether any of them has the page.
+fn damage_snapshots(folder: &Path, page: usize) -> bool {
+    const PAGE_BYTES: usize = 4096;
+    const SECTOR_BYTES: usize = 512;
+
+    let mut has_page = false;
+    for name in storage::SNAPSHOT_FILES {
+        let Ok(mut bytes) = fs::read(folder.join(name)) else {
+            continue;
+        };
+        if let Some(page) = bytes.chunks_mut(PAGE_BYTES).nth(page) {
+            page[..SECTOR_BYTES].fill(0xa5);
+            fs::write(folder.join(name), bytes).unwrap();
+            has_page = true;
+        }
+    }
+    has_page
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow; run with --include-ignored"]
+async fn no_damaged_page_of_a_snapshot_stops_a_node_or_a_new_lane() {
+    let value = "x".repeat(200);
+    for is_restarted in [true, false] {
+        for page in 0.. {
+            let (store, mut nodes) = start_group(1, frequent_snapshots).await;
+            let mut index = 0;
+            for i in 0..60 {
+                index = commit(&nodes, &format!("{i}={value}")).await;
+            }
+            wait_until(&nodes[0], "the log is purged", |s| s.purged > 0).await;
+
+            if !damage_snapshots(&store.data_dir(1), page) {
+                assert!(page > 4, "the rows take several pages");
+                break;
+            }
+            if is_restarted {
+                take(&mut nodes, 1).stop().await;
+                nodes.push(store.start(1).await);
+            }
+
+            let new = store.start(2).await;
+            add(&nodes, 2).await;
+            assert_applies(&new, index, "0", &value).await;
+            assert_eq!(nodes[0].fatal_error(), None, "page {page}");
+        }
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_lost_its_log_has_a_new_id_and_can_start_an_epoch() {
     for damage in [

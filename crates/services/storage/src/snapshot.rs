@@ -8,6 +8,7 @@
 
 pub mod transfer;
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -95,11 +96,10 @@ impl Snapshots {
         let mut current: Option<SnapshotFile> = None;
         for slot in &slots {
             let newest = current.as_ref().map(|file| file.seal.applied_index);
-            if let Some(seal) = stored_seal(&disk, slot)?
-                && newest < Some(seal.applied_index)
+            if let Some(file) = read_adopted(&disk, slot)?
+                && newest < Some(file.seal.applied_index)
             {
-                let slot = slot.clone();
-                current = Some(SnapshotFile { slot, seal });
+                current = Some(file);
             }
         }
 
@@ -165,7 +165,7 @@ impl Snapshots {
 
         let seal = compute_seal(&connection).map_err(|error| slot.bad_snapshot_error(error))?;
         make_durable(&connection).map_err(|error| slot.write_error(&error))?;
-        Ok(SnapshotFile { slot, seal })
+        SnapshotFile::new(&slot, seal, &connection).map_err(|error| slot.bad_snapshot_error(error))
     }
 
     /// Marks the snapshot as complete by durably writing its [`SnapshotSeal`]. It becomes the current
@@ -207,28 +207,37 @@ impl Snapshots {
         };
 
         match progress.step(&*self.0.disk, file.slot.file) {
-            Err(StorageError::Damaged { .. })
-                if state.applied_index()? >= file.seal.applied_index =>
-            {
-                self.build(state)?;
-                self.quarantine(&file)
-            }
+            Err(StorageError::Damaged { .. }) => self.replace(&file, state),
             result => result,
         }
     }
 
+    /// Reads the whole current snapshot, and builds a new one if it is damaged.
+    pub fn replace_if_damaged(&self, state: &StateReader) -> Result<()> {
+        match self.current() {
+            Some(file) if file.is_damaged()? => self.replace(&file, state),
+            _ => Ok(()),
+        }
+    }
+
+    fn replace(&self, damaged: &SnapshotFile, state: &StateReader) -> Result<()> {
+        if state.applied_index()? < damaged.seal.applied_index {
+            let reason = "it is damaged, and the state is too old to replace it";
+            return Err(damaged.slot.bad_snapshot_error(reason));
+        }
+
+        self.build(state)?;
+        self.quarantine(damaged)
+    }
+
     /// Reads the whole current snapshot. If it is damaged, there is no current snapshot afterward.
     pub fn quarantine_if_damaged(&self) -> Result<()> {
-        let Some(file) = self.current() else {
-            return Ok(());
-        };
-        match compute_seal(&file.connect()?) {
-            Ok(seal) if seal == file.seal => Ok(()),
-            Err(error) if !is_damage(&error) => Err(file.slot.bad_snapshot_error(error)),
-            _ => {
+        match self.current() {
+            Some(file) if file.is_damaged()? => {
                 *self.0.current.lock() = None;
                 self.quarantine(&file)
             }
+            _ => Ok(()),
         }
     }
 
@@ -270,18 +279,48 @@ impl Snapshots {
 pub struct SnapshotFile {
     slot: Arc<Slot>,
     seal: SnapshotSeal,
+    /// These are kept in memory, because Raft stops if it cannot read a snapshot's position.
+    private_values: Arc<BTreeMap<Vec<u8>, Vec<u8>>>,
 }
 
 impl SnapshotFile {
+    fn new(
+        slot: &Arc<Slot>,
+        seal: SnapshotSeal,
+        connection: &Connection,
+    ) -> rusqlite::Result<SnapshotFile> {
+        let mut private_values = BTreeMap::new();
+        state::for_each_row(connection, PRIVATE_TABLE, &[], |table, key, value| {
+            if table != PRIVATE_TABLE {
+                return ControlFlow::Break(());
+            }
+            private_values.insert(key.to_vec(), value.to_vec());
+            ControlFlow::Continue(())
+        })?;
+
+        Ok(SnapshotFile {
+            slot: slot.clone(),
+            seal,
+            private_values: Arc::new(private_values),
+        })
+    }
+
     pub fn seal(&self) -> SnapshotSeal {
         self.seal
     }
 
-    /// Reads a value that is stored outside the ledger's tables. See `StateTransaction::set_private`.
-    pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>> {
-        let connection = self.connect()?;
-        state::get(&connection, PRIVATE_TABLE, name.as_bytes())
-            .map_err(|error| self.slot.bad_snapshot_error(error))
+    /// Returns a value that is stored outside the ledger's tables. See `StateTransaction::set_private`.
+    pub fn private_value(&self, name: &str) -> Option<Vec<u8>> {
+        self.private_values.get(name.as_bytes()).cloned()
+    }
+
+    fn is_damaged(&self) -> Result<bool> {
+        let connection = self.slot.open(OpenFlags::SQLITE_OPEN_READ_ONLY);
+        match connection.and_then(|connection| compute_seal(&connection)) {
+            Ok(seal) => Ok(seal != self.seal),
+            Err(error) if is_damage(&error) => Ok(true),
+            Err(error) => Err(self.slot.bad_snapshot_error(error)),
+        }
     }
 
     /// Checks that the rows match the hash and row count in the [`SnapshotSeal`].
@@ -506,11 +545,16 @@ fn read_seal(connection: &Connection) -> rusqlite::Result<Option<SnapshotSeal>> 
         .optional()
 }
 
-/// Reads the seal from a slot's file. Returns `None` if the file is missing or was never adopted.
-fn stored_seal(disk: &SharedDisk, slot: &Slot) -> Result<Option<SnapshotSeal>> {
-    let read = || read_seal(&slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE)?);
+/// Returns the snapshot in a slot, or `None` if its file is missing, damaged or was never adopted.
+fn read_adopted(disk: &SharedDisk, slot: &Arc<Slot>) -> Result<Option<SnapshotFile>> {
+    let read = || {
+        let connection = slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE)?;
+        let seal = read_seal(&connection)?;
+        seal.map(|seal| SnapshotFile::new(slot, seal, &connection))
+            .transpose()
+    };
     match read() {
-        Ok(seal) => Ok(seal),
+        Ok(file) => Ok(file),
         Err(error) if is_damage(&error) => {
             let moved_to = disk.quarantine(slot.file)?;
             tracing::warn!(

@@ -212,10 +212,8 @@ impl IncomingSnapshot {
                 .bad_snapshot_error("it does not match the sender's seal"));
         }
 
-        make_durable(&self.connection).map_err(|error| self.slot.bad_snapshot_error(error))?;
-        Ok(SnapshotFile {
-            slot: self.slot,
-            seal: self.seal,
-        })
+        make_durable(&self.connection)
+            .and_then(|()| SnapshotFile::new(&self.slot, self.seal, &self.connection))
+            .map_err(|error| self.slot.bad_snapshot_error(error))
     }
 }

@@ -423,7 +423,7 @@ fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
     assert_eq!(to.hash(), hash);
     assert_eq!(to.writer.applied_index().unwrap(), 40);
     assert_eq!(
-        file.read_private("members").unwrap(),
+        file.private_value("members"),
         Some(40_u64.to_be_bytes().to_vec())
     );
     drop((reader, file));
