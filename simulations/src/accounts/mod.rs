@@ -279,6 +279,8 @@ struct Inner {
     risked: BTreeMap<TrackedResource, i64>,
     /// Whether customer accounts have a credit limit.
     has_credit_limits: bool,
+    /// Whether the built-in store takes back a line's full-price units before its discounted ones.
+    returns_full_price_first: bool,
 }
 
 #[derive(Default)]
@@ -290,8 +292,10 @@ impl Accounts {
     }
 
     pub fn new(scenario: &Scenario) -> Accounts {
+        let partial_returns = scenario.settings.get("partial_returns");
         Accounts(Mutex::new(Inner {
             has_credit_limits: scenario.has_credit_limit(),
+            returns_full_price_first: partial_returns == Some(&"keep-benefit".into()),
             ..Inner::default()
         }))
     }

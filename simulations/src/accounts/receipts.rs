@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::CustomerId;
+use itertools::Itertools;
 use model::{Line, LineTotal, Receipt, Tender};
 
 use super::{Change, Inner, ObservedResponse, TrackedResource};
@@ -14,9 +15,28 @@ use crate::fixtures::{COUPON_CODE, LimitedOffer, limited_offers, tax_rate_millio
 pub struct ReceiptHistory {
     /// The number and time of each receipt. A clone and its original use the same numbers.
     receipts: BTreeSet<(String, u64)>,
-    /// The number of redemptions that have not been undone by a return, and the customer who made them. Keyed
-    /// by receipt id and promotion.
-    offers: BTreeMap<(String, &'static str), (i64, Option<CustomerId>)>,
+    /// Keyed by receipt id and promotion.
+    offers: BTreeMap<(String, &'static str), KeptOffer>,
+}
+
+/// The part of a receipt's use of a limited offer that has not been returned.
+struct KeptOffer {
+    customer: Option<CustomerId>,
+    redemptions: i64,
+    /// The units that come back before any discounted one does.
+    full_price_units: i64,
+}
+
+impl KeptOffer {
+    /// Takes units back, and returns the number of redemptions that this releases.
+    fn take_back(&mut self, units: i64) -> i64 {
+        let full_price = self.full_price_units.min(units);
+        self.full_price_units -= full_price;
+
+        let released = self.redemptions.min(units - full_price);
+        self.redemptions -= released;
+        released
+    }
 }
 
 impl ReceiptHistory {
@@ -115,6 +135,18 @@ fn redemptions(promotion: &str, receipt: &Receipt) -> (i64, i64) {
     parts.fold((0, 0), |(minor, times), part| {
         (minor + part.amount.minor(), times + i64::from(part.times))
     })
+}
+
+/// Returns the pieces on the line that a promotion applied to. Of several lines, it is unknown which had how many
+/// redemptions.
+fn pieces_on_only_line(promotion: &str, receipt: &Receipt) -> Option<i64> {
+    let has_promotion =
+        |total: &LineTotal| total.promotions.iter().any(|it| it.promotion == promotion);
+    let lines = receipt
+        .sold_lines()
+        .filter(|(_, total)| has_promotion(total));
+    let (line, _) = lines.exactly_one().ok()?;
+    Some(line.quantity.milli() / 1000)
 }
 
 impl Inner {
@@ -216,14 +248,11 @@ impl Inner {
             let mut parts = total.promotions.iter();
             let offer = (of.to_owned(), limit.promotion);
             let kept = self.history.offers.get_mut(&offer);
-            if let Some((times, customer)) = kept
+            if let Some(kept) = kept
                 && parts.any(|part| part.promotion == limit.promotion)
             {
-                // We don't know which units were discounted by the offer, so assume that the returned units
-                // were.
-                let back = (*times).min((units + 999) / 1000);
-                *times -= back;
-                let resource = offer_for(limit, customer);
+                let back = kept.take_back((units + 999) / 1000);
+                let resource = offer_for(limit, &kept.customer);
                 self.add(resource, Change::Added(back), &receipt.id, response);
             }
         }
@@ -238,8 +267,19 @@ impl Inner {
             if units == 0 || (customer.is_none() && !limit.is_store_wide) {
                 continue;
             }
-            let kept = (receipt.id.to_string(), limit.promotion);
-            self.history.offers.insert(kept, (units, customer.clone()));
+
+            let full_price_units = match pieces_on_only_line(limit.promotion, receipt) {
+                Some(pieces) if self.returns_full_price_first => pieces - units,
+                _ => 0,
+            };
+            let kept = KeptOffer {
+                customer: customer.clone(),
+                redemptions: units,
+                full_price_units,
+            };
+            let key = (receipt.id.to_string(), limit.promotion);
+            self.history.offers.insert(key, kept);
+
             let resource = offer_for(limit, &customer);
             self.add(
                 resource,

@@ -504,3 +504,9 @@ fn a_store_asks_for_card_results_before_it_reports_them_overdue() {
 fn a_late_denial_answers_the_retry() {
     check_drawn(1798734511658, include_str!("swarm-1798734511658.toml"));
 }
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_returned_full_price_unit_does_not_excuse_an_offer_over_its_limit() {
+    check_drawn(1799553761877, include_str!("swarm-1799553761877.toml"));
+}
