@@ -22,7 +22,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 use hq::{HeadOffice, HqError, PublicationSummary, PublishRequest};
-use ledger::{Entry, LaneId, Seq, StoreId};
+use ledger::{Entry, LaneId, Revocation, Seq, StoreId};
 use parking_lot::{Mutex, MutexGuard};
 use providers::{Clock, PeerId};
 use serde::Serialize;
@@ -583,7 +583,7 @@ impl SyncLink for SimHqLink {
 #[async_trait]
 impl HqLink for SimHqLink {
     /// Simulated requests are not signed, so there is nothing to endorse. Rosters carry the journals' keys.
-    async fn report_lanes(&self, _: StoreId, _: HqLaneKeys) -> LinkResult<Vec<LaneId>> {
+    async fn report_lanes(&self, _: StoreId, _: HqLaneKeys) -> LinkResult<Vec<Revocation>> {
         Ok(Vec::new())
     }
 

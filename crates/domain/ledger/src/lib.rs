@@ -33,6 +33,7 @@ pub use cluster::membership::{Departure, DepartureReason, Incarnation};
 pub use cluster::opening::Lineage;
 pub use cluster::order::{AppliedOrder, ReplayOrder};
 pub use cluster::restoration::Restoration;
+pub use cluster::retirement::Revocation;
 pub use cluster::witness::{Promises, WitnessRecord, WitnessRequest};
 pub use customers::directory::{
     CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, buyer_key, short_digest, survivor,

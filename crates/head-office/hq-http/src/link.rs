@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use itertools::Itertools;
-use ledger::{Certificate, Entry, LaneId, Seq, StoreId};
+use ledger::{Certificate, Entry, LaneId, Revocation, Seq, StoreId};
 use reqwest::{Client, Method, Response, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -243,8 +243,17 @@ impl HqLink for HttpHqLink {
             .await
     }
 
-    async fn report_lanes(&self, store: StoreId, lanes: HqLaneKeys) -> LinkResult<Vec<LaneId>> {
+    async fn report_lanes(&self, store: StoreId, lanes: HqLaneKeys) -> LinkResult<Vec<Revocation>> {
         self.post(&format!("v1/stores/{store}/keys"), &lanes).await
+    }
+
+    async fn lanes_to_retire(
+        &self,
+        store: StoreId,
+        active: Vec<wire::HqLaneKey>,
+    ) -> LinkResult<Vec<Revocation>> {
+        self.post(&format!("v1/stores/{store}/lanes-to-retire"), &active)
+            .await
     }
 
     async fn fetch_fork(

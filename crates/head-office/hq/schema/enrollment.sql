@@ -25,8 +25,8 @@ CREATE TABLE lane_key (
     standing TEXT NOT NULL,
     -- The number of the key that endorsed this one, or NULL if it was enrolled with a code.
     endorsed_by BIGINT,
-    -- Whether an operator revoked this lane by name, so that its store must retire it.
-    is_expelled BIGINT NOT NULL,
+    -- The departure with which the store must retire this lane, as CBOR, if an operator revoked it by name.
+    departure BYTEA,
     PRIMARY KEY (store, number)
 );
 

@@ -5,13 +5,13 @@
 //! process.
 
 use admin::{Actor, Permit};
-use ledger::{Certificate, LaneId, StoreId};
+use ledger::{Certificate, LaneId, Revocation, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use wire::{HqEnrollRequest, HqEnrolled, HqLaneKeys, HqStoreProfile, HqTopic};
+use wire::{HqEnrollRequest, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile, HqTopic};
 
 use crate::access::authorize;
-use crate::keyring::{KEYS_MAX, KeyStanding, Keyring};
+use crate::keyring::{KEYS_MAX, Key, KeyStanding, Keyring};
 use crate::sql::{Tx, params, sql_row};
 use crate::{HeadOffice, HqError, PublishScope, Result, bail};
 
@@ -251,15 +251,14 @@ impl HeadOffice {
     }
 
     /// Applies the report of the lane with the key `peer`: trusts the active lanes, and stops trusting the
-    /// retired ones and any unlisted keys that they endorsed. Returns the active lanes that the store must
-    /// retire, because an operator revoked them.
+    /// retired ones and any unlisted keys that they endorsed. Returns all of the store's revocations.
     pub async fn report_lanes(
         &self,
         store: StoreId,
         peer: &str,
         lanes: HqLaneKeys,
         now_ms: u64,
-    ) -> Result<Vec<LaneId>> {
+    ) -> Result<Vec<Revocation>> {
         check_lanes(&lanes)?;
 
         let active = lanes.active.clone();
@@ -273,7 +272,28 @@ impl HeadOffice {
             .await?;
 
         let keys = self.read(move |tx| Keyring::load(tx, store)).await?;
-        Ok(keys.expelled(&active))
+        Ok(keys.revocations(&active))
+    }
+
+    /// Answers like [`HeadOffice::report_lanes`], but changes nothing. Any key of the store may ask, unless it was
+    /// revoked itself, because a revocation can leave no active key that could report.
+    pub async fn lanes_to_retire(
+        &self,
+        store: StoreId,
+        peer: &str,
+        active: &[HqLaneKey],
+    ) -> Result<Vec<Revocation>> {
+        let keys = self.read(move |tx| Keyring::load(tx, store)).await?;
+
+        let may_ask = |key: &Key| key.peer == peer && !key.standing.is_revoked();
+        if !keys.values().any(may_ask) {
+            bail!(
+                Unauthenticated,
+                "this lane's key is unknown or was revoked: ask head office for an enrollment code"
+            );
+        }
+
+        Ok(keys.revocations(active))
     }
 
     /// Trusts the key `peer` if its certificate leads back to an active key. Otherwise, fails like
@@ -350,7 +370,8 @@ impl HeadOffice {
             tx.lock_store(store)?;
             let before = Keyring::load(tx, store)?;
             let mut after = before.clone();
-            match (after.revoke(lane), lane) {
+            let departure = before.departure(tx, store, now_ms)?;
+            match (after.revoke(lane, &departure), lane) {
                 (true, Some(_)) => {}
                 (false, Some(lane)) => return Err(HqError::UnknownLane { store, lane }),
                 (_, None) => close_store(tx, store, now_ms)?,

@@ -11,17 +11,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use derive_more::{Deref, DerefMut};
-use ledger::{Certificate, LaneId, LaneKeys, LaneVerifier, StoreId};
+use ledger::{
+    Certificate, Departure, DepartureReason, LaneId, LaneKeys, LaneVerifier, Revocation, Seq,
+    StoreId,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strum::{Display, EnumIs, EnumString};
 use wire::{HqLaneKey, HqLaneKeys};
 
 use crate::Result;
-use crate::sql::{FromSqlValue, SqlValue, ToSqlValue, Tx, params};
+use crate::sql::{Cbor, FromSqlValue, SqlValue, ToSqlValue, Tx, params};
 
 /// The maximum number of keys that head office keeps for one store, not counting revoked ones.
 pub(crate) const KEYS_MAX: usize = 2_000;
+/// The author of a retirement that follows a revocation.
+const RETIRED_BY: &str = "head office";
 
 /// Whether head office accepts a key, and if not, what would change that.
 #[derive(
@@ -70,9 +75,9 @@ pub(crate) struct Key {
     pub standing: KeyStanding,
     /// The number of the key that endorsed this one, or `None` if it was enrolled with a code.
     pub endorsed_by: Option<u64>,
-    /// Whether an operator revoked this lane by name, so that its store must retire it. The lanes of a revoked
-    /// store are not expelled: they keep selling while they are replaced one by one.
-    pub is_expelled: bool,
+    /// The departure with which the store must retire this lane, if an operator revoked it by name. The lanes of a
+    /// revoked store have none: they keep selling while they are replaced one by one.
+    pub departure: Option<Departure>,
 }
 
 impl Key {
@@ -94,16 +99,16 @@ pub(crate) struct Keyring(pub BTreeMap<u64, Key>);
 impl Keyring {
     pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<Keyring> {
         let keys = tx.query(
-            "SELECT number, lane, peer, standing, endorsed_by, is_expelled
+            "SELECT number, lane, peer, standing, endorsed_by, departure
              FROM lane_key WHERE store = $1",
             params![store],
-            |(number, lane, peer, standing, endorsed_by, is_expelled)| {
+            |(number, lane, peer, standing, endorsed_by, departure)| {
                 let key = Key {
                     lane,
                     peer,
                     standing,
                     endorsed_by,
-                    is_expelled,
+                    departure: Option::map(departure, Cbor::into_inner),
                 };
                 (number, key)
             },
@@ -130,18 +135,18 @@ impl Keyring {
                     key.peer,
                     key.standing,
                     key.endorsed_by,
-                    key.is_expelled
+                    key.departure.as_ref().map(Cbor)
                 ]);
                 changes.push(format!("lane {} is {}", key.lane, key.standing));
             }
         }
 
         tx.execute_each(
-            "INSERT INTO lane_key (store, number, lane, peer, standing, endorsed_by, is_expelled)
+            "INSERT INTO lane_key (store, number, lane, peer, standing, endorsed_by, departure)
              VALUES ($1, $2, $3, $4, $5, $6, $7)
              ON CONFLICT (store, number) DO UPDATE SET lane = excluded.lane, peer = excluded.peer,
                  standing = excluded.standing, endorsed_by = excluded.endorsed_by,
-                 is_expelled = excluded.is_expelled",
+                 departure = excluded.departure",
             rows,
         )?;
         Ok(changes.join(", "))
@@ -237,8 +242,22 @@ impl Keyring {
         }
     }
 
-    /// Revokes the keys of one lane, or of all lanes. Returns `false` if there are none.
-    pub fn revoke(&mut self, lane: Option<LaneId>) -> bool {
+    /// Returns the departure of a lane that is revoked now. It states the lanes and entries that head office knows.
+    pub fn departure(&self, tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<Departure> {
+        let select = "SELECT lane, next_seq FROM lane WHERE store = $1";
+        let heads: Vec<(LaneId, Seq)> = tx.fetch(select, params![store])?;
+        let heads = BTreeMap::from_iter(heads);
+
+        let unseen_from = |key: &Key| (key.lane, heads.get(&key.lane).copied().unwrap_or(1));
+        Ok(Departure {
+            seen: self.values().map(unseen_from).collect(),
+            ..Departure::new(DepartureReason::Retired, RETIRED_BY, now_ms)
+        })
+    }
+
+    /// Revokes the keys of one lane, or of all lanes. Returns `false` if there are none. A lane keeps its first
+    /// `departure`.
+    pub fn revoke(&mut self, lane: Option<LaneId>, departure: &Departure) -> bool {
         let mut chosen = Vec::from_iter(self.values());
         if let Some(lane) = lane {
             chosen.retain(|key| key.lane == lane);
@@ -251,7 +270,9 @@ impl Keyring {
         for (number, key) in &mut self.0 {
             if peers.contains(&key.peer) {
                 key.standing = KeyStanding::Revoked;
-                key.is_expelled |= lane == Some(key.lane);
+                if lane == Some(key.lane) {
+                    key.departure.get_or_insert_with(|| departure.clone());
+                }
                 revoked.insert(*number);
             }
         }
@@ -259,20 +280,22 @@ impl Keyring {
         !revoked.is_empty()
     }
 
-    /// Returns the store's active lanes that it must retire.
-    pub fn expelled(&self, active: &[HqLaneKey]) -> Vec<LaneId> {
-        let is_expelled = |listed: &&HqLaneKey| match self.find(listed) {
-            Some(number) => self[&number].is_expelled,
-            // The machine may have rejoined under a new id, which is never recorded for a revoked key.
-            None => self
-                .values()
-                .any(|key| key.is_expelled && key.peer == listed.peer),
-        };
-        active
-            .iter()
-            .filter(is_expelled)
-            .map(|key| key.lane)
-            .collect()
+    /// Returns the revocations, each under the lane's own id and under any `active` id that has its key.
+    pub fn revocations(&self, active: &[HqLaneKey]) -> Vec<Revocation> {
+        let mut revocations = Vec::new();
+        for key in self.values() {
+            let Some(departure) = &key.departure else {
+                continue;
+            };
+
+            let aliases = active.iter().filter(|it| it.peer == key.peer);
+            let lanes = BTreeSet::from_iter(aliases.map(|it| it.lane).chain([key.lane]));
+            revocations.extend(lanes.into_iter().map(|lane| Revocation {
+                lane,
+                departure: departure.clone(),
+            }));
+        }
+        revocations
     }
 
     fn find(&self, listed: &HqLaneKey) -> Option<u64> {
@@ -299,10 +322,18 @@ impl Keyring {
         }
     }
 
+    /// Whether `listed` pairs one known lane's id with another one's key. Revoking the first would then end the second.
+    fn crosses_lanes(&self, listed: &HqLaneKey) -> bool {
+        self.find(listed).is_none()
+            && self.values().any(|key| key.lane == listed.lane)
+            && self.values().any(|key| key.peer == listed.peer)
+    }
+
     fn add(&mut self, listed: &HqLaneKey, standing: KeyStanding, endorsed_by: Option<u64>) {
-        let is_disputed = self
-            .values()
-            .any(|key| key.conflicts_with(listed, standing));
+        let is_disputed = self.crosses_lanes(listed)
+            || self
+                .values()
+                .any(|key| key.conflicts_with(listed, standing));
         let kept = self.values().filter(|key| !key.standing.is_revoked());
         let has_room = kept.count() < KEYS_MAX;
 
@@ -322,7 +353,7 @@ impl Keyring {
                 peer: listed.peer.clone(),
                 standing,
                 endorsed_by,
-                is_expelled: false,
+                departure: None,
             };
             self.insert(number, key);
         }

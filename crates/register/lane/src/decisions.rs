@@ -10,8 +10,8 @@ use api::{EnrollReply, LaneProblem, request};
 use catalog::{EmployeeId, Role};
 use i18n::enroll;
 use ledger::{
-    AuditAction, ChangeSource, Decision, Edit, Epoch, Fact, LaneId, Outcome, Proposal, Settlement,
-    StoreEnrollment, StoreView, TableError,
+    AuditAction, ChangeSource, Decision, Edit, Epoch, Fact, LaneId, Outcome, Proposal, Revocation,
+    Settlement, StoreEnrollment, StoreView, TableError,
 };
 use model::{Pin, Refusal};
 use providers::run_on_worker;
@@ -27,7 +27,6 @@ use crate::access::{AccessControl, Caller, NO_MANAGER_AUTHOR, any_manager};
 use crate::changes::Changes;
 use crate::head_office::enrollment::{has_remote_lanes, lane_keys};
 use crate::head_office::joining::{self, JoinReview};
-use crate::head_office::upload::lane_records;
 use crate::shared::Answer;
 use crate::store::Store;
 use crate::store::audit_trail::{self, audited_change};
@@ -47,9 +46,6 @@ pub enum DecisionError {
     )]
     Pending,
 }
-
-/// The author of a retirement that follows a revocation.
-const HEAD_OFFICE: &str = "head office";
 
 /// Carries out a manager's decisions about exceptions, lanes and head office.
 pub struct Decisions {
@@ -265,16 +261,7 @@ impl Decisions {
     /// Permanently removes a lane from the store on behalf of an authorized manager. Fails as soon as the
     /// store is known to be waiting for absent lanes.
     pub async fn retire_lane(&self, lane: LaneId, manager: &str) -> Result<Outcome, DecisionError> {
-        let mut custody = self.store.core.replica.watch_custody();
-        let is_waiting = async {
-            let waiting = custody.wait_for(|status| !status.waiting_for.is_empty());
-            drop(waiting.await);
-        };
-        tokio::select! {
-            biased;
-            () = is_waiting => return Err(ProposeFailure::NoQuorum.into()),
-            ready = self.prepare_to_decide() => ready?,
-        }
+        self.prepare_to_retire().await?;
 
         let now_ms = self.store.core.clock.wall_ms();
         let departure = self
@@ -284,16 +271,31 @@ impl Decisions {
             .commit_decision(Decision::Departed { lane, departure })
             .await?;
 
-        // A failure to write the audit trail is only logged, because the decision also names the manager.
-        if !matches!(outcome, Outcome::Refused { .. })
-            && let Err(problem) = self
-                .store
-                .journal_change(manager, &format!("lane {lane}"), "retired")
-                .await
-        {
-            tracing::warn!(?problem, "failed to audit the retirement");
+        if !matches!(outcome, Outcome::Refused { .. }) {
+            self.audit_retirement(lane, manager).await;
         }
         Ok(outcome)
+    }
+
+    async fn prepare_to_retire(&self) -> Result<(), DecisionError> {
+        let mut custody = self.store.core.replica.watch_custody();
+        let is_waiting = async {
+            let waiting = custody.wait_for(|status| !status.waiting_for.is_empty());
+            drop(waiting.await);
+        };
+        tokio::select! {
+            biased;
+            () = is_waiting => Err(ProposeFailure::NoQuorum.into()),
+            ready = self.prepare_to_decide() => ready,
+        }
+    }
+
+    /// A failure is only logged, because the decision also names its author.
+    async fn audit_retirement(&self, lane: LaneId, by: &str) {
+        let subject = format!("lane {lane}");
+        if let Err(problem) = self.store.journal_change(by, &subject, "retired").await {
+            tracing::warn!(?problem, "failed to audit the retirement");
+        }
     }
 
     /// Records an authorized manager's decision on an exception.
@@ -498,24 +500,41 @@ impl Decisions {
     /// this, because the leader may be one of them. Head office names them again until that succeeds.
     pub(crate) async fn retire_revoked_lanes(
         self: Arc<Self>,
-        mut reports: watch::Receiver<Vec<LaneId>>,
+        mut reports: watch::Receiver<Vec<Revocation>>,
     ) {
         while reports.changed().await.is_ok() {
             let revoked = reports.borrow_and_update().clone();
-            // A retirement undoes what this lane has not seen, which could be weeks of genuine changes.
+            // A lane that was away may have missed weeks of changes to the members.
             if self.store.core.replica.watch_custody().borrow().was_away {
                 continue;
             }
 
-            for record in lane_records(&self.store.core) {
-                if record.is_member()
-                    && revoked.contains(&record.lane)
-                    && let Err(error) = self.retire_lane(record.lane, HEAD_OFFICE).await
-                {
+            for revocation in revoked {
+                if let Err(error) = self.record_revocation(&revocation).await {
                     tracing::debug!(%error, "failed to retire a revoked lane");
                 }
             }
         }
+    }
+
+    async fn record_revocation(&self, revocation: &Revocation) -> Result<(), DecisionError> {
+        self.prepare_to_retire().await?;
+
+        let me = self.store.identity().lane;
+        let is_lacking = |store: &StoreView<'_>| store.lacks_revocation(me, revocation);
+        if !self.store.view_committed(is_lacking)? {
+            return Ok(());
+        }
+
+        let Revocation { lane, departure } = revocation.clone();
+        let facts = vec![Fact::Decided(Decision::Departed { lane, departure })];
+        let written = self.store.register.append_facts(facts).await;
+        written.map_err(DecisionError::Journal)?;
+
+        let recorded = self.wait_for_state(|store| Ok((!is_lacking(store)?).then_some(())));
+        recorded.await?.ok_or(DecisionError::Pending)?;
+        self.audit_retirement(lane, &revocation.departure.by).await;
+        Ok(())
     }
 }
 

@@ -51,8 +51,8 @@ pub(crate) struct Core {
     pub timeouts: Arc<LaneTimeouts>,
     /// What the peers have reported about syncing with head office.
     pub hq_reports: watch::Sender<sync::PeerSyncReports>,
-    /// The members that head office has revoked, as of the last report that named any.
-    pub revoked_lanes: watch::Sender<Vec<ledger::LaneId>>,
+    /// The revocations that the store lacked, as of the last report that named any.
+    pub revoked_lanes: watch::Sender<Vec<ledger::Revocation>>,
     pub health: Arc<HealthCollector>,
     /// Set when the lane closes only to restart with another release.
     pub stays_unlocked: Arc<std::sync::OnceLock<()>>,

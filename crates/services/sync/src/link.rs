@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use ledger::{Entry, LaneId, Seq, StoreId};
+use ledger::{Entry, LaneId, Revocation, Seq, StoreId};
 use wire::{
     ChunkHash, HqAck, HqBatch, HqChunk, HqManifest, HqReceipt, HqReservationRequest,
     HqReservationResponse,
@@ -72,13 +72,23 @@ pub trait HqLink: SyncLink {
         Ok(())
     }
 
-    /// Endorses the store's active lanes and reports its retired ones. Returns the active lanes that the store
-    /// must retire, because an operator revoked them. After an error the outcome is unknown, and it is safe to retry.
+    /// Endorses the store's active lanes and reports its retired ones. Returns all of the store's
+    /// revocations. After an error the outcome is unknown, and it is safe to retry.
     async fn report_lanes(
         &self,
         store: StoreId,
         lanes: wire::HqLaneKeys,
-    ) -> LinkResult<Vec<LaneId>>;
+    ) -> LinkResult<Vec<Revocation>>;
+
+    /// Returns the same revocations as [`HqLink::report_lanes`], but endorses none, so it also works for a lane whose own
+    /// key is suspended. A link that does not sign its requests has no revocations.
+    async fn lanes_to_retire(
+        &self,
+        _store: StoreId,
+        _active: Vec<wire::HqLaneKey>,
+    ) -> LinkResult<Vec<Revocation>> {
+        Ok(Vec::new())
+    }
 
     /// Sends the store's customers and totals, and fetches a page of the chain's. It is safe to retry.
     async fn sync_customers(

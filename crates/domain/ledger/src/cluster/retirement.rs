@@ -11,14 +11,23 @@ use std::collections::BTreeSet;
 
 use i18n::exception;
 use model::{DrawerEvent, Event, LaneId};
+use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::{
-    Departure, DepartureReason, Entry, ExceptionKind, Fact, LaneRecord, Result, Seq, StoreView,
-    Table,
+    Departure, DepartureReason, Entry, ExceptionKind, Fact, LaneRecord, Outcome, Result, Seq,
+    StoreView, Table,
 };
 
 const RETIREMENTS_KEY: &[u8] = b"retirements";
+
+/// A retirement that head office asks for, because an operator has revoked the lane.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Revocation {
+    pub lane: LaneId,
+    /// States what head office had seen at the time. The store may hear of it only after the thief has done more.
+    pub departure: Departure,
+}
 
 /// A manager's retirement of a lane.
 pub(crate) struct Retirement {
@@ -80,6 +89,19 @@ impl StoreView<'_> {
             seen: lanes.map(|it| (it.lane, it.head.next_seq)).collect(),
             ..Departure::new(DepartureReason::Retired, by, at_ms)
         })
+    }
+
+    /// Whether the lane `author` can add this revocation to the retirements. That matters even if the revoked lane has
+    /// already left, because the thief may have retired it.
+    pub fn lacks_revocation(&self, author: LaneId, revocation: &Revocation) -> Result<bool> {
+        let Revocation { lane, departure } = revocation;
+        let outcome = self.departure_outcome(*lane, departure)?;
+
+        Ok(self.lane(author)?.is_some_and(|it| it.is_member())
+            && !matches!(outcome, Some(Outcome::Refused { .. }))
+            && !self
+                .stored_retirements()?
+                .contains(&(*lane, departure.clone())))
     }
 
     /// Returns the number of retirements. Each can change employees, although the price book keeps its version.

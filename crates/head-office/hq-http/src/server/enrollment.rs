@@ -7,10 +7,10 @@ use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
 use axum::response::NoContent;
 use axum::routing::post;
 use hq::{EnrollmentOffer, LaneKeySummary, Paged};
-use ledger::{Certificate, LaneId, StoreId};
+use ledger::{Certificate, LaneId, Revocation, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use wire::{HqEnrollRequest, HqEnrolled};
+use wire::{HqEnrollRequest, HqEnrolled, HqLaneKey};
 
 use super::limits::{Admission, SMALL_BODY_BYTES};
 use super::signed::{read_body, verify_headers};
@@ -19,6 +19,9 @@ use super::{
     now_ms, random_bytes,
 };
 use crate::{EnrollmentCode, HqAddress};
+
+/// The maximum size of a list of a store's active lanes. It has room for several hundred.
+const ACTIVE_LANES_BYTES_MAX: usize = 64 * 1024;
 
 /// A request for an enrollment code.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -60,6 +63,10 @@ pub struct RevocationRequest {
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/enrollment", post(enroll));
     routes.lane("/v1/stores/{store}/keys", post(report_lanes));
+    routes.lane(
+        "/v1/stores/{store}/lanes-to-retire",
+        post(lanes_to_retire).layer(DefaultBodyLimit::max(ACTIVE_LANES_BYTES_MAX)),
+    );
     routes.lane("/v1/stores/{store}/cancellation", post(cancel));
     let small = DefaultBodyLimit::max(SMALL_BODY_BYTES);
     routes.lane(
@@ -132,6 +139,22 @@ async fn accept_certificate(
     Ok(Cbor(accepted.await?))
 }
 
+/// A key that is no longer trusted may ask, so the request has the strangers' budget. Trusted lanes get the same answer
+/// to their reports instead, where a flood of strangers cannot delay it.
+async fn lanes_to_retire(
+    State(state): State<AppState>,
+    Path(store): Path<StoreId>,
+    admission: Admission,
+    request: Request,
+) -> CborResult<Vec<Revocation>> {
+    let signature = verify_headers(&request)?;
+    let active: Vec<HqLaneKey> = decode_cbor(&read_body(request, &signature).await?)?;
+
+    let _turn = admission.turn().await;
+    let lanes = state.hq.lanes_to_retire(store, &signature.peer, &active);
+    Ok(Cbor(lanes.await?))
+}
+
 async fn cancel(request: SignedRequest) -> CborResult<()> {
     Ok(Cbor(
         request
@@ -141,7 +164,7 @@ async fn cancel(request: SignedRequest) -> CborResult<()> {
     ))
 }
 
-async fn report_lanes(request: SignedRequest) -> CborResult<Vec<LaneId>> {
+async fn report_lanes(request: SignedRequest) -> CborResult<Vec<Revocation>> {
     let lanes = decode_cbor(&request.body)?;
     let report = request
         .hq

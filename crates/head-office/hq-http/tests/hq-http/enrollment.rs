@@ -16,6 +16,17 @@ fn lane(number: u8) -> LaneId {
     LaneId([number; 16])
 }
 
+fn revoked(revocations: Vec<ledger::Revocation>) -> Vec<LaneId> {
+    revocations.into_iter().map(|it| it.lane).collect()
+}
+
+/// Returns the id that was revoked, and the machine's current one if that differs.
+fn ids(revoked: u8, current: u8) -> Vec<LaneId> {
+    let mut ids = vec![lane(revoked), lane(current)];
+    ids.dedup();
+    ids
+}
+
 fn lanes(active: &[u8], retired: &[u8]) -> HqLaneKeys {
     let keys = |numbers: &[u8]| numbers.iter().map(|n| lane_key(STORE, lane(*n))).collect();
     HqLaneKeys {
@@ -55,7 +66,7 @@ impl TestHq {
     async fn report_as(&self, signer: u8, active: &[u8], retired: &[u8]) -> Vec<LaneId> {
         let link = self.unenrolled_link(STORE, lane(signer));
         let report = link.report_lanes(STORE, lanes(active, retired));
-        report.await.unwrap()
+        revoked(report.await.unwrap())
     }
 
     /// Returns the lanes from 1 to 9 whose uploads head office accepts.
@@ -212,8 +223,8 @@ async fn a_machine_can_rejoin_as_a_new_lane_unless_its_key_was_revoked() {
     let mut report = lanes(&[1], &[2, 3]);
     report.active.extend([2, 3].map(|old| claim(old + 10, old)));
     let first = office.unenrolled_link(STORE, lane(1));
-    let to_retire = first.report_lanes(STORE, report).await.unwrap();
-    assert_eq!(to_retire, [lane(13)]);
+    let to_retire = revoked(first.report_lanes(STORE, report).await.unwrap());
+    assert_eq!(to_retire, [lane(3), lane(13)]);
     assert_eq!(office.accepted_lanes().await, [1, 2]);
 }
 
@@ -247,6 +258,87 @@ async fn revoking_a_lane_suspends_the_keys_it_endorsed_until_another_lane_endors
     let standings = Vec::from_iter(keys.iter().map(|key| key.standing));
     use KeyStanding::{Active, Revoked, Suspended};
     assert_eq!(standings, [Active, Revoked, Active, Suspended, Suspended]);
+}
+
+#[tokio::test]
+async fn every_remaining_lane_can_learn_of_a_revocation() {
+    for stolen in 1..=3 {
+        for is_lockout in [false, true] {
+            let office = TestHq::with_lanes(&[1]).await;
+            office.report_as(1, &[1, 2], &[]).await;
+            office.report_as(2, &[1, 2, 3], &[]).await;
+
+            let others = Vec::from_iter((1..=3).filter(|number| *number != stolen));
+            if is_lockout {
+                office.report_as(stolen, &[stolen], &others).await;
+            }
+            office.revoke_lane(stolen).await;
+
+            let ask = async |number, active| {
+                let link = office.unenrolled_link(STORE, lane(number));
+                link.lanes_to_retire(STORE, active).await
+            };
+
+            // The stolen machine may have rejoined under an id that head office has not heard of.
+            for stolen_id in [stolen, stolen + 10] {
+                let mut active = lanes(&others, &[]).active;
+                active.push(claim(stolen_id, stolen));
+
+                for &number in &others {
+                    let to_retire = revoked(ask(number, active.clone()).await.unwrap());
+                    assert_eq!(to_retire, ids(stolen, stolen_id));
+                }
+                for number in [stolen, 9] {
+                    assert_refused(ask(number, active.clone()).await, "unknown or was revoked");
+                }
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_machine_is_retired_whichever_of_its_ids_is_revoked() {
+    const IDS: [u8; 3] = [2, 12, 22];
+
+    for id in IDS {
+        let office = TestHq::with_lanes(&[1, 2]).await;
+        let first = office.unenrolled_link(STORE, lane(1));
+        let mut report = lanes(&[1, 2], &[]);
+        for id in &IDS[1..] {
+            report.retired.extend(report.active.pop());
+            report.active.push(claim(*id, 2));
+            first.report_lanes(STORE, report.clone()).await.unwrap();
+        }
+
+        office.revoke_lane(id).await;
+
+        let to_retire = revoked(first.report_lanes(STORE, report).await.unwrap());
+        assert_eq!(to_retire, ids(id, 22));
+    }
+}
+
+#[tokio::test]
+async fn a_thief_cannot_divert_a_revocation_to_another_key() {
+    // Key 3 is an honest lane's, and key 9 is nobody's.
+    for decoy in [3, 9] {
+        let office = TestHq::with_lanes(&[1]).await;
+        office.report_as(1, &[1, 2, 3], &[]).await;
+
+        // The thief suspends the stolen key, which frees its id.
+        office.report_as(2, &[6], &[]).await;
+        office.report_as(6, &[6], &[1]).await;
+        let mut report = lanes(&[6], &[]);
+        report.retired.push(claim(2, decoy));
+        let thief = office.unenrolled_link(STORE, lane(6));
+        thief.report_lanes(STORE, report).await.unwrap();
+
+        office.revoke_lane(2).await;
+
+        let honest = office.unenrolled_link(STORE, lane(3));
+        let active = lanes(&[1, 2, 3], &[]).active;
+        let to_retire = honest.lanes_to_retire(STORE, active).await;
+        assert_eq!(to_retire.map(revoked), Ok(vec![lane(2)]), "{decoy}");
+    }
 }
 
 #[tokio::test]

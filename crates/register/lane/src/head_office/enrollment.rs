@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::LaneRecord;
+use ledger::{LaneRecord, Revocation};
 use sync::{HqLink, HqLinkError, TopicWatch};
 use wire::{HqLaneKey, HqLaneKeys, LaneContact};
 
@@ -51,7 +51,8 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWat
             loop {
                 topic.mark_seen();
                 let sent = link.report_lanes(core.identity.store, keys.clone());
-                let pause = match core.timeout(REPORT_TIMEOUT, sent).await {
+                let answer = core.timeout(REPORT_TIMEOUT, sent).await;
+                let pause = match answer.map(|it| it.map(|all| new_revocations(&core, all))) {
                     Some(Ok(revoked)) if revoked.is_empty() => {
                         if topic.is_connected() {
                             topic.changed().await;
@@ -70,6 +71,7 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWat
                             let sent = link.present_certificate(certificate);
                             drop(core.timeout(REPORT_TIMEOUT, sent).await);
                         }
+                        look_for_revoked_lanes(&core, link.as_ref(), &keys).await;
                         RETRY_DELAY
                     }
                     Some(Err(_)) | None => RETRY_DELAY,
@@ -88,6 +90,32 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWat
         keys = changed;
         debug_assert!(!keys.active.is_empty(), "a failed read is not a change");
     }
+}
+
+/// Revoking a lane suspends the keys that it endorsed, which are all others if it enrolled the store. The store must
+/// retire it all the same.
+async fn look_for_revoked_lanes(core: &Core, link: &dyn HqLink, keys: &HqLaneKeys) {
+    let asked = link.lanes_to_retire(core.identity.store, keys.active.clone());
+
+    // After a failure, the next refused report asks again.
+    if let Some(Ok(all)) = core.timeout(REPORT_TIMEOUT, asked).await
+        && let revoked = new_revocations(core, all)
+        && !revoked.is_empty()
+    {
+        core.revoked_lanes.send_replace(revoked);
+    }
+}
+
+/// Drops the revocations that the store already has. After a failed read, a revocation is kept for another attempt.
+fn new_revocations(core: &Core, mut all: Vec<Revocation>) -> Vec<Revocation> {
+    let me = core.identity.lane;
+    all.retain(|it| {
+        !matches!(
+            core.state.view(|store| store.lacks_revocation(me, it)),
+            Ok(false)
+        )
+    });
+    all
 }
 
 /// Waits until the committed lanes differ from `known`. Returns `None` once consensus has stopped.
