@@ -132,6 +132,93 @@ async fn a_lane_that_head_office_revokes_is_retired_and_its_tokens_end() {
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
+async fn revoking_an_old_id_names_the_lane_that_its_machine_has_become() {
+    let mut store = start_store(2, true).await;
+    let mut stolen = store.lanes.remove(1);
+    let old = identity(&stolen.dir);
+    stolen.stop();
+    join(&store.lanes[0], &stolen.dir, &["--lane-name", "Decoy"]).await;
+    let rejoined = start_lane(&stolen.dir, &[]).await;
+    let new = identity(&rejoined.dir);
+
+    let hq_dir = store.hq_dir();
+    let [store_id, lane_id] = [old.store.to_string(), old.lane.to_string()];
+    let revoke = [
+        "hq",
+        "revoke",
+        "--dir",
+        path_str(&hq_dir),
+        "--store",
+        &store_id,
+        "--lane",
+        &lane_id,
+    ];
+    let expected = format!("{}  register 3 (Decoy)", new.lane);
+    wait_until("head office names the new lane", async || {
+        run_ok(&revoke).contains(&expected)
+    })
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_lane_that_a_thief_adds_after_a_revocation_leaves_with_the_revoked_one() {
+    for covers_tracks in [false, true] {
+        let mut store = start_store(2, true).await;
+        store.wait_uploaded().await;
+        store.lanes[0].stop();
+
+        let stolen = identity(&store.lane_dir(2));
+        let [store_id, lane_id] = [stolen.store.to_string(), stolen.lane.to_string()];
+        let revoke = ["revoke", "--store", &store_id, "--lane", &lane_id];
+        success(run_hq_command(&store, &revoke));
+
+        let dir = store.lane_dir(3);
+        join(&store.lanes[1], &dir, &[]).await;
+        let added = start_lane(&dir, &[]).await;
+        added.wait_connected().await;
+        if covers_tracks {
+            added.wait_replicated().await;
+            run_ok(&with_manager_auth(&["retire", path_str(&dir), "2"]));
+        }
+
+        store.lanes[0].restart().await;
+        added
+            .wait_for_status("the thief's lane has left", |status| status.has_left)
+            .await;
+        store.lanes[0]
+            .wait_for_status("the honest lane is alone", |status| {
+                status.mode == api::Mode::Connected && status.lanes.len() == 1
+            })
+            .await;
+    }
+}
+
+/// This suspends the keys of all other lanes.
+#[tokio::test]
+async fn revoking_the_lane_that_enrolled_the_store_retires_it_too() {
+    let mut store = start_store(3, true).await;
+    let stolen = identity(&store.lane_dir(1));
+    store.lanes[0].kill();
+
+    let [store_id, lane_id] = [stolen.store.to_string(), stolen.lane.to_string()];
+    let revoke = ["revoke", "--store", &store_id, "--lane", &lane_id];
+    let revoked = success(run_hq_command(&store, &revoke));
+    assert!(json_items(&revoked["keys"]).all(|key| key["standing"] != "active"));
+
+    // A lane reports to head office when it starts, which saves waiting for its next report.
+    store.lanes[1].restart().await;
+    for honest in &store.lanes[1..] {
+        honest
+            .wait_for_status("the revoked lane is retired", |status| {
+                status.mode == api::Mode::Connected && status.lanes.len() == 2
+            })
+            .await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_that_joins_keeps_its_goods_its_stock_and_its_manager() {
     const BARCODE: &str = "4006381333931";
     let mut store = start_store(1, false).await;

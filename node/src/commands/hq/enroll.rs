@@ -2,9 +2,9 @@
 
 use anyhow::Result;
 use clap::Args;
-use hq::LaneKeySummary;
+use hq::{KeyStanding, LaneKeySummary, StoreSummary};
 use hq_http::{EnrollmentCode, EnrollmentCodeRequest, IssuedEnrollmentCode, RevocationRequest};
-use ledger::LaneId;
+use ledger::{LaneId, StoreId};
 use serde_json::json;
 
 use super::HqConnection;
@@ -83,8 +83,12 @@ pub fn enroll(args: &HqEnrollArgs) -> Result<Report> {
 }
 
 pub fn keys(args: &HqKeysArgs) -> Result<Report> {
-    let path = format!("/v1/keys?store={}", find_store(&args.office, &args.store)?);
-    let keys: Vec<LaneKeySummary> = args.office.list(&path)?;
+    let store = find_store(&args.office, &args.store)?;
+    let keys = args.office.list(&format!("/v1/keys?store={store}"))?;
+    Ok(describe_keys(store, &keys))
+}
+
+fn describe_keys(store: StoreId, keys: &[LaneKeySummary]) -> Report {
     let lines = keys.iter().map(|key| {
         let origin = match key.endorsed_by {
             Some(endorser) => format!("endorsed by {}", endorser.short()),
@@ -92,18 +96,65 @@ pub fn keys(args: &HqKeysArgs) -> Result<Report> {
         };
         format!("{}  {:9}  {origin}", key.lane, key.standing)
     });
-    let text = Vec::from_iter(lines).join("\n");
-    Ok(Report::success(text, json!({ "keys": keys })))
+    let mut lines = Vec::from_iter(lines);
+
+    if !keys.iter().any(|key| key.standing.is_active()) {
+        lines.push(format!(
+            "No key is active, so the store cannot sync. If it is still in use, enroll it again with \
+             a code from `lanemesh hq enroll --store {store}`."
+        ));
+    }
+
+    Report::success(lines.join("\n"), json!({ "keys": keys }))
 }
 
-/// Lists the keys afterwards, because revoking one can suspend others.
+/// Lists the keys afterwards, because revoking one can suspend others, and the lanes that remain, because a thief
+/// may have one of them.
 pub fn revoke(args: &HqRevokeArgs) -> Result<Report> {
     let office = &args.keys.office;
+    let store = find_store(office, &args.keys.store)?;
     let request = RevocationRequest {
-        store: find_store(office, &args.keys.store)?,
+        store,
         lane: args.lane,
         all_lanes: args.all_lanes,
     };
     office.post::<()>("/v1/revocations", &request)?;
-    keys(&args.keys)
+
+    let keys: Vec<LaneKeySummary> = office.list(&format!("/v1/keys?store={store}"))?;
+    let remaining = remaining_lanes(office, store, &keys)?;
+
+    let mut report = describe_keys(store, &keys);
+    if !remaining.is_empty() {
+        report.text += "\n\nA stolen register may have joined again with another id and key, or added others. These \
+                        remain in the store.\nAsk the store which registers it has, and revoke the rest:";
+        for (lane, name) in &remaining {
+            report.text += &format!("\n{lane}  {name}");
+        }
+    }
+    report.json["remaining"] = remaining.iter().map(|(lane, _)| json!(lane)).collect();
+    Ok(report)
+}
+
+/// Returns the lanes that are neither retired nor revoked, and how the store knows them.
+fn remaining_lanes(
+    office: &HqConnection,
+    store: StoreId,
+    keys: &[LaneKeySummary],
+) -> Result<Vec<(LaneId, String)>> {
+    let stores: Vec<StoreSummary> = office.list("/v1/stores")?;
+    let summary = stores.iter().filter(|it| it.store == store);
+    let lanes = Vec::from_iter(summary.flat_map(|it| &it.lanes));
+
+    let name = |id| match lanes.iter().find(|lane| lane.lane == id && lane.number > 0) {
+        Some(lane) => format!("register {} ({})", lane.number, lane.name),
+        None => "has not synced yet".to_owned(),
+    };
+    let remains = |key: &&LaneKeySummary| {
+        matches!(key.standing, KeyStanding::Active | KeyStanding::Suspended)
+    };
+    Ok(keys
+        .iter()
+        .filter(remains)
+        .map(|key| (key.lane, name(key.lane)))
+        .collect())
 }
