@@ -4,11 +4,14 @@
 //! Change sets commute with each other and with all other entries, so this overlay is separate from
 //! [`crate::TentativeState`]. It is empty unless a change set is pending, and it stays valid for as long as
 //! the committed reference data does not change, however many sales are committed.
+//!
+//! Invariant: a pending change set gives no access that it will lack once it is committed. That depends on who admitted
+//! its lane and who has been retired, so pending admissions and retirements are applied as well.
 
 use crate::log::apply::Rules;
 use crate::reference::book::{HEAD_KEY, part_key};
 use crate::state::overlay::{ChangedRows, Overlay};
-use crate::{Entry, Fact, Journals, Result, Row, Table, Tables};
+use crate::{Decision, Entry, Fact, Journals, Result, Row, Table, Tables};
 
 /// The changes that pending change sets make to the tables for which [`Table::is_reference`] is true.
 #[derive(Debug, Default)]
@@ -22,7 +25,13 @@ impl TentativeBook {
     /// Returns whether a fact can change reference data, and therefore must be passed to
     /// [`TentativeBook::build`].
     pub fn is_affected_by(fact: &Fact) -> bool {
-        matches!(fact, Fact::ChangeSet(_) | Fact::ChangeSetDue { .. })
+        matches!(
+            fact,
+            Fact::ChangeSet(_)
+                | Fact::ChangeSetDue { .. }
+                | Fact::Admitted(_)
+                | Fact::Decided(Decision::Departed { .. })
+        )
     }
 
     /// Applies entries that `applied` does not include yet. Their parts are read from `journals`.
@@ -50,7 +59,7 @@ impl TentativeBook {
                 }
             }
 
-            rules.isolate(|rules| rules.apply_change_fact(entry, &body.fact))?;
+            rules.isolate(|rules| apply_pending(rules, entry, &body.fact))?;
         }
 
         let mut rows = over.changed;
@@ -78,4 +87,18 @@ impl TentativeBook {
     ) -> Result<Vec<Row>> {
         self.rows.scan(applied, table, from, limit)
     }
+}
+
+fn apply_pending(rules: &mut Rules<'_>, entry: &Entry, fact: &Fact) -> Result<()> {
+    if let Some(certificate) = entry.certificate() {
+        return rules.admit_certified(&certificate);
+    }
+
+    if let Fact::Decided(decision) = fact
+        && let Some(mut author) = rules.lane(entry.lane)?
+    {
+        return rules.apply_decision(&mut author, entry.seq, decision);
+    }
+
+    rules.apply_change_fact(entry, fact)
 }

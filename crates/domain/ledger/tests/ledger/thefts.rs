@@ -6,7 +6,8 @@ use catalog::{Employee, Record, Reference, Role};
 use itertools::Itertools;
 use ledger::{
     Admission, CLUSTER_VERSION, ChangeSource, Credential, CredentialHolder, Decision, Edit, Entry,
-    EpochCause, ExceptionKind, Fact, LaneRecord, Proposal, Restoration, SuccessionCause,
+    EpochCause, ExceptionKind, Fact, Journals, LaneId, LaneRecord, Proposal, Restoration, Row, Seq,
+    StoreView, SuccessionCause, Table, TableError, Tables, TentativeBook,
 };
 
 use crate::fixtures::{
@@ -30,9 +31,12 @@ fn person(id: &str, role: Role, pin: &str) -> Employee {
     }
 }
 
-/// Describes everyone who can sign in, and every badge that works.
 fn access(store: &TestStore) -> String {
-    let view = store.view();
+    describe_access(&store.view())
+}
+
+/// Describes everyone who can sign in, and every badge that works.
+fn describe_access(view: &StoreView<'_>) -> String {
     let staff = view.employees().unwrap().into_iter().filter(|it| !it.left);
     let staff = staff.map(|it| {
         let pin = it.pin_hash.trim_start_matches(&hash(""));
@@ -40,6 +44,40 @@ fn access(store: &TestStore) -> String {
     });
     let badges = view.credentials().unwrap().into_keys();
     staff.chain(badges.map(|it| format!("{it:?}"))).join(", ")
+}
+
+/// The reference data at a lane that holds entries which the store has not committed.
+struct WithPending<'a> {
+    committed: &'a dyn Tables,
+    book: TentativeBook,
+}
+
+impl Tables for WithPending<'_> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
+        self.book.get(self.committed, table, key)
+    }
+
+    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
+        self.book.scan(self.committed, table, from, limit)
+    }
+}
+
+/// The change sets of these tests have no parts to look up.
+struct NoParts;
+
+impl Journals for NoParts {
+    fn entry(&self, _: LaneId, _: Seq) -> Result<Option<Entry>, TableError> {
+        Ok(None)
+    }
+}
+
+fn access_with_pending(store: &TestStore, journals: &[&[Entry]]) -> String {
+    let mut pending = journals.concat();
+    pending.retain(|entry| TentativeBook::is_affected_by(&entry.body().unwrap().fact));
+
+    let committed = &store.tables;
+    let book = TentativeBook::build(committed, &NoParts, &pending).unwrap();
+    describe_access(&StoreView::new(&WithPending { committed, book }))
 }
 
 fn members(store: &TestStore) -> String {
@@ -112,7 +150,8 @@ fn before_theft() -> TestStore {
     b.store
 }
 
-/// Returns the store after each order of `journals` that keeps the order within a journal.
+/// Returns the store after each order of `journals` that keeps the order within a journal. Checks at every step that a lane
+/// which holds the remaining entries already gives the access that the store ends with.
 fn in_every_order(store: &TestStore, journals: &[&[Entry]]) -> Vec<TestStore> {
     let mut results = Vec::new();
     for (index, journal) in journals.iter().enumerate() {
@@ -130,6 +169,8 @@ fn in_every_order(store: &TestStore, journals: &[&[Entry]]) -> Vec<TestStore> {
     if results.is_empty() {
         results.push(store.clone());
     }
+
+    assert_eq!(access_with_pending(store, journals), access(&results[0]));
     results
 }
 
