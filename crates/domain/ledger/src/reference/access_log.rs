@@ -44,7 +44,7 @@ impl AccessLog {
         let mut distrusted = BTreeMap::new();
         let mut retired_by = BTreeSet::new();
         for (retirement, (id, set)) in retirements.iter().cartesian_product(&sets) {
-            if is_unseen(*id, set, retirement) {
+            if is_unseen(*id, set, retirement) || has_unseen_parent(set, retirement) {
                 distrusted.entry(*id).or_insert(retirement.lane);
                 retired_by.insert(retirement.departure.by.clone());
             }
@@ -79,6 +79,12 @@ fn is_unseen((lane, seq): EntryId, set: &ChangeSet, retirement: &Retirement) -> 
         && set.source == ChangeSource::Store
         && set.id.ms > retirement.departure.at_ms;
     retirement.missed(lane, seq) || (starts_later && retirement.suspects(lane))
+}
+
+/// A change can arrive before its parent does.
+fn has_unseen_parent(set: &ChangeSet, retirement: &Retirement) -> bool {
+    let mut parents = set.access_parents.iter();
+    parents.any(|(lane, seq)| retirement.missed(*lane, *seq))
 }
 
 fn employees(set: &ChangeSet) -> impl Iterator<Item = (&Employee, &RecordChange)> {

@@ -234,6 +234,25 @@ fn a_retirement_ends_the_access_that_a_thief_gained_at_any_lane() {
 }
 
 #[test]
+fn what_a_thief_did_at_another_lane_is_undone_before_the_stolen_journal_arrives() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+
+    for (name, act) in ACTS {
+        let mut b = Machine::new('b', &store, 3_009);
+        b.save(person("9", Role::Manager, "thief"));
+        let mut c = Machine::new('c', &b.store, 4_008);
+        act(&mut c);
+
+        let journals = [&a, &c].map(|it| &it.journal.entries[..]);
+        for met in in_every_order(&store, &journals) {
+            assert_eq!(access(&met), STAFF, "{name}");
+        }
+    }
+}
+
+#[test]
 fn changes_by_those_who_know_of_the_retirement_count() {
     let store = before_theft();
     for (name, act) in ACTS {
