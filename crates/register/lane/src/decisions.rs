@@ -504,11 +504,6 @@ impl Decisions {
     ) {
         while reports.changed().await.is_ok() {
             let revoked = reports.borrow_and_update().clone();
-            // A lane that was away may have missed weeks of changes to the members.
-            if self.store.core.replica.watch_custody().borrow().was_away {
-                continue;
-            }
-
             for revocation in revoked {
                 if let Err(error) = self.record_revocation(&revocation).await {
                     tracing::debug!(%error, "failed to retire a revoked lane");
