@@ -1,6 +1,6 @@
 //! `lanemesh hq enroll`, `keys` and `revoke`: decide which stores and lanes head office accepts.
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use clap::Args;
 use hq::{KeyStanding, LaneKeySummary, StoreSummary};
 use hq_http::{EnrollmentCode, EnrollmentCodeRequest, IssuedEnrollmentCode, RevocationRequest};
@@ -108,8 +108,6 @@ fn describe_keys(store: StoreId, keys: &[LaneKeySummary]) -> Report {
     Report::success(lines.join("\n"), json!({ "keys": keys }))
 }
 
-/// Lists the keys afterwards, because revoking one can suspend others, and the lanes that remain, because a thief
-/// may have one of them.
 pub fn revoke(args: &HqRevokeArgs) -> Result<Report> {
     let office = &args.keys.office;
     let store = find_store(office, &args.keys.store)?;
@@ -120,6 +118,15 @@ pub fn revoke(args: &HqRevokeArgs) -> Result<Report> {
     };
     office.post::<()>("/v1/revocations", &request)?;
 
+    describe_revocation(office, store).context(
+        "the revocation has taken effect, but the store's remaining registers could not be listed. \
+         Run this command again to see them",
+    )
+}
+
+/// Lists the keys, because revoking one can suspend others, and the lanes that remain, because a thief may have one
+/// of them.
+fn describe_revocation(office: &HqConnection, store: StoreId) -> Result<Report> {
     let keys: Vec<LaneKeySummary> = office.list(&format!("/v1/keys?store={store}"))?;
     let remaining = remaining_lanes(office, store, &keys)?;
 
