@@ -14,8 +14,8 @@ mod uploads;
 
 use std::collections::BTreeMap;
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
@@ -52,11 +52,13 @@ const TIMEOUT_MS: (u64, u64) = (500, 15_000);
 /// The maximum number of polls for one database request. This is far more than any request needs.
 const POLLS_MAX: usize = 10_000;
 
+type FirstStart = Box<dyn FnOnce() -> Mutex<Option<Process>> + Send>;
+
 /// The simulated head office and its WAN link.
 pub struct SimHeadOffice {
     device: SimDevice,
-    /// The running process, if any.
-    process: Mutex<Option<Process>>,
+    /// The running process, if any. The first one starts on first use, because a standalone store needs none.
+    process: LazyLock<Mutex<Option<Process>>, FirstStart>,
     pub clock: SimClock,
     pub line: WanLine,
     inner: Mutex<Inner>,
@@ -163,22 +165,27 @@ struct Inner {
 
 impl SimHeadOffice {
     /// Creates a head office with an empty database and its own `clock`.
-    pub fn open(clock: SimClock, wan: WanSpec, rng: SimRng) -> Result<Arc<SimHeadOffice>> {
+    pub fn open(clock: SimClock, wan: WanSpec, rng: SimRng) -> Arc<SimHeadOffice> {
         let device = SimDevice::new(rng.fork("device"));
-        let process = Process::start(&device, 1)?;
+        let empty = device.clone();
+        let first_start = move || {
+            let process = Process::start(&empty, 1).expect("head office starts on an empty disk");
+            Mutex::new(Some(process))
+        };
+
         let inner = Inner {
             rng,
             wan,
             runs: 1,
             ..Inner::default()
         };
-        Ok(Arc::new(SimHeadOffice {
+        Arc::new(SimHeadOffice {
             device,
-            process: Mutex::new(Some(process)),
+            process: LazyLock::new(Box::new(first_start)),
             clock,
             line: WanLine::new(wan.bits_per_s.map(u64::from)),
             inner: Mutex::new(inner),
-        }))
+        })
     }
 
     /// Kills the process if it is running.

@@ -36,7 +36,7 @@ pub fn with_three_lanes_of<F>(
     let executor = Executor::new(&rng);
     executor.clone().run(async move {
         let timeline = Arc::new(Timeline::start());
-        let store = Store::new(&scenario, rng, executor, timeline.clone()).unwrap();
+        let store = Store::new(&scenario, rng, executor, timeline.clone());
         let first = store.create_first_lane().await.unwrap();
         for _ in 1..3 {
             let process = first.process().unwrap();

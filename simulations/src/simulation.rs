@@ -196,7 +196,7 @@ pub fn simulate_observed(
         let _log = options
             .with_log
             .then(|| log::forward_to_timeline(timeline.clone()));
-        let store = Store::new(&scenario, rng.clone(), executor, timeline.clone())?;
+        let store = Store::new(&scenario, rng.clone(), executor, timeline.clone());
         let run = Run {
             scenario,
             seed,

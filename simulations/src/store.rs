@@ -212,13 +212,10 @@ impl Store {
         rng: SimRng,
         executor: Executor,
         timeline: Arc<Timeline>,
-    ) -> Result<Arc<Store>> {
+    ) -> Arc<Store> {
         let office_clock = SimClock::new(timeline.started_at(), 0, 0, Duration::ZERO);
         let office = SimHeadOffice::open(office_clock, scenario.wan, rng.fork("wan"));
-        let office = office.map_err(|reason| anyhow!("head office did not start: {reason}"))?;
-        Ok(Store::with_office(
-            office, scenario, rng, executor, timeline, 1,
-        ))
+        Store::with_office(office, scenario, rng, executor, timeline, 1)
     }
 
     /// Creates a second store with the same head office and no lanes. Its lanes are numbered from `lane-101`.

@@ -166,7 +166,7 @@ impl TestStore {
             scenario.clocks.offset_ms_max = 0;
             scenario.clocks.drift_ppm_max = 0;
 
-            let store = Store::new(&scenario, rng, executor, Arc::new(Timeline::start())).unwrap();
+            let store = Store::new(&scenario, rng, executor, Arc::new(Timeline::start()));
             store.found(founding(STORE_NAME, records)).await.unwrap();
             store
         });

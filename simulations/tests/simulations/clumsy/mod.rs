@@ -51,8 +51,7 @@ async fn shift(seed: u64, executor: Executor, screen: SharedScreen) {
         rng.clone(),
         executor,
         Arc::new(Timeline::start()),
-    )
-    .unwrap();
+    );
     let mut slot = store.create_first_lane().await.unwrap();
     let first = slot.process().unwrap();
     first
