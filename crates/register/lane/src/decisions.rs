@@ -264,9 +264,10 @@ impl Decisions {
         self.prepare_to_retire().await?;
 
         let now_ms = self.store.core.clock.wall_ms();
+        let me = self.store.identity().lane;
         let departure = self
             .store
-            .view_committed(|store| store.retirement(manager, now_ms))?;
+            .view_committed(|store| store.retirement(manager, me, now_ms))?;
         let outcome = self
             .commit_decision(Decision::Departed { lane, departure })
             .await?;

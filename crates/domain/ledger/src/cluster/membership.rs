@@ -26,6 +26,9 @@ pub struct Departure {
     /// unless a manager retired the lane. See [`crate::StoreView::retirement`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub seen: BTreeMap<LaneId, Seq>,
+    /// The lane at which a manager retired it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by_lane: Option<LaneId>,
 }
 
 impl Departure {
@@ -35,6 +38,7 @@ impl Departure {
             by: by.to_owned(),
             at_ms,
             seen: BTreeMap::new(),
+            by_lane: None,
         }
     }
 

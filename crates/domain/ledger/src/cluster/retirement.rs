@@ -82,26 +82,33 @@ fn replacement(record: &LaneRecord) -> Option<LaneId> {
 }
 
 impl StoreView<'_> {
-    /// Returns the departure with which the manager `by`, who has seen this state, retires a lane.
-    pub fn retirement(&self, by: &str, at_ms: u64) -> Result<Departure> {
+    /// Returns the departure with which the manager `by`, who has seen this state at `by_lane`, retires a lane.
+    pub fn retirement(&self, by: &str, by_lane: LaneId, at_ms: u64) -> Result<Departure> {
         let lanes = self.lanes()?.into_iter();
         Ok(Departure {
             seen: lanes.map(|it| (it.lane, it.head.next_seq)).collect(),
+            by_lane: Some(by_lane),
             ..Departure::new(DepartureReason::Retired, by, at_ms)
         })
     }
 
-    /// Whether the lane `author` can add this revocation to the retirements. That matters even if the revoked lane has
-    /// already left, because the thief may have retired it.
+    /// Whether the lane `author` should add this revocation to the retirements.
+    ///
+    /// A manager's earlier retirement takes its place, because the store had seen more than head office. One that the
+    /// thief may have made does not.
     pub fn lacks_revocation(&self, author: LaneId, revocation: &Revocation) -> Result<bool> {
         let Revocation { lane, departure } = revocation;
         let outcome = self.departure_outcome(*lane, departure)?;
 
+        let revoked = Retirement::new(*lane, departure.clone(), &self.lanes()?);
+        let covers = |(retired, earlier): &(LaneId, Departure)| {
+            let is_trusted = earlier.by_lane.is_some_and(|it| !revoked.suspects(it));
+            retired == lane && (is_trusted || earlier == departure)
+        };
+
         Ok(self.lane(author)?.is_some_and(|it| it.is_member())
             && !matches!(outcome, Some(Outcome::Refused { .. }))
-            && !self
-                .stored_retirements()?
-                .contains(&(*lane, departure.clone())))
+            && !self.stored_retirements()?.iter().any(covers))
     }
 
     /// Returns the number of retirements. Each can change employees, although the price book keeps its version.

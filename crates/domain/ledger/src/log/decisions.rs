@@ -145,9 +145,11 @@ impl Rules<'_> {
             return self.put_or_remove_row(Table::Meta, UNJOURNALED_KEY, &all, !all.is_empty());
         }
 
-        // A thief could otherwise retire the lane in advance, and have all that it writes later count as seen.
+        // A thief could otherwise retire the lane in advance, and have all that it writes later count as seen, or pass the
+        // retirement off as the store's.
         if let Decision::Departed { departure, .. } = decision
-            && departure.seen.get(&author.lane) > Some(&seq)
+            && (departure.seen.get(&author.lane) > Some(&seq)
+                || departure.by_lane.is_some_and(|it| it != author.lane))
         {
             return Ok(());
         }

@@ -1,8 +1,9 @@
 //! The log of changes to employees, badges and tokens, from which a retirement undoes those of a thief.
 //!
-//! Like a commit, each change names its *parents*: the latest changes that were in effect when it was written. A
-//! change is *distrusted* if a retired lane wrote it unseen, or if a parent is distrusted, because the thief may then
-//! have signed in at another lane. A distrusted change can take access away, but gives none.
+//! Like a commit, each change names its *parents*: the latest changes to its author and to the people whom it concerns.
+//! A change is *distrusted* if a retired lane wrote it unseen, or if a parent is distrusted, because the thief may then
+//! have signed in at another lane, or the change may repeat what the thief wrote. A distrusted change can take access
+//! away, but gives none.
 //!
 //! Invariant: employees do not depend on the order in which changes and retirements are applied. An affected employee
 //! is therefore merged again from the whole log.
@@ -106,6 +107,15 @@ fn issued_to(holder: &CredentialHolder) -> Option<&str> {
     }
 }
 
+/// Returns the employees and programs whose access a change set changes.
+fn subjects(set: &ChangeSet) -> impl Iterator<Item = &str> {
+    let holders = set.credentials.iter();
+    let holders = holders.filter_map(|(holder, ..)| issued_to(holder));
+    employees(set)
+        .map(|(it, _)| it.id.0.as_str())
+        .chain(holders)
+}
+
 /// Returns the part of a change that dismisses an employee, or that demotes a manager, who becomes a cashier.
 fn restriction(
     set: &ChangeSet,
@@ -178,8 +188,20 @@ impl StoreView<'_> {
         }
 
         let log = self.access_log()?;
-        let mut latest = BTreeSet::from_iter(log.trusted().map(|(id, _)| *id));
-        for parent in log.trusted().flat_map(|(_, set)| &set.access_parents) {
+        let mut earlier = Vec::from_iter(log.trusted());
+
+        // An author whom the log does not name, such as a rule, may depend on any change.
+        if earlier
+            .iter()
+            .flat_map(|(_, it)| subjects(it))
+            .any(|person| person == set.author)
+        {
+            let people = BTreeSet::from_iter(subjects(set).chain([set.author.as_str()]));
+            earlier.retain(|(_, it)| subjects(it).any(|person| people.contains(person)));
+        }
+
+        let mut latest = BTreeSet::from_iter(earlier.iter().map(|(id, _)| **id));
+        for parent in earlier.iter().flat_map(|(_, set)| &set.access_parents) {
             latest.remove(parent);
         }
         Ok(latest)

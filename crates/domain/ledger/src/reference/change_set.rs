@@ -230,7 +230,7 @@ pub struct ChangeSet {
     pub credentials: Vec<(CredentialHolder, Revision, Option<Credential>)>,
     /// The managers that this change set demotes or deactivates.
     pub removed_managers: Vec<EmployeeId>,
-    /// If this changes employees, badges or tokens: the entries of the latest such changes that were in effect.
+    /// If this changes employees, badges or tokens: the entries of the latest such changes on which it depends.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub access_parents: BTreeSet<(LaneId, Seq)>,
     /// The exception to raise because records of a publication were omitted.

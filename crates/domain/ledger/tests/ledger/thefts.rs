@@ -5,9 +5,10 @@
 use catalog::{Employee, Record, Reference, Role};
 use itertools::Itertools;
 use ledger::{
-    Admission, CLUSTER_VERSION, ChangeSource, Credential, CredentialHolder, Decision, Edit, Entry,
-    EpochCause, ExceptionKind, Fact, Journals, LaneId, LaneRecord, Proposal, Restoration, Row, Seq,
-    StoreView, SuccessionCause, Table, TableError, Tables, TentativeBook,
+    Admission, CLUSTER_VERSION, ChangeSource, Credential, CredentialHolder, Decision, Departure,
+    Edit, Entry, EpochCause, ExceptionKind, Fact, Journals, LaneId, LaneRecord, Proposal,
+    Restoration, Revocation, Row, Seq, StoreView, SuccessionCause, Table, TableError, Tables,
+    TentativeBook,
 };
 
 use crate::fixtures::{
@@ -92,6 +93,8 @@ struct Machine {
     journal: Journal,
     store: TestStore,
     now_ms: u64,
+    /// Who is signed in.
+    user: &'static str,
 }
 
 impl Machine {
@@ -105,6 +108,7 @@ impl Machine {
             journal,
             store,
             now_ms,
+            user: OWNER,
         }
     }
 
@@ -121,7 +125,7 @@ impl Machine {
     }
 
     fn save(&mut self, employee: Employee) {
-        self.edit(Edit::new(OWNER, vec![Record::Employee(employee)]));
+        self.edit(Edit::new(self.user, vec![Record::Employee(employee)]));
     }
 
     fn change(&mut self, id: &str, change: impl FnOnce(&mut Employee)) {
@@ -135,9 +139,25 @@ impl Machine {
     }
 
     fn retire_as(&mut self, by: &str, letter: char) {
-        let departure = self.store.view().retirement(by, self.now_ms).unwrap();
+        let view = self.store.view();
+        let departure = view.retirement(by, self.journal.lane, self.now_ms).unwrap();
         let lane = lane(letter);
         self.write(Fact::Decided(Decision::Departed { lane, departure }));
+    }
+
+    /// Carries out a revocation by head office, which has received what `uploaded` has.
+    fn revoke(&mut self, letter: char, uploaded: &TestStore) {
+        let (me, lane) = (self.journal.lane, lane(letter));
+        let departure = Departure {
+            by_lane: None,
+            ..uploaded.view().retirement("head office", me, 0).unwrap()
+        };
+
+        let revocation = Revocation { lane, departure };
+        if self.store.view().lacks_revocation(me, &revocation).unwrap() {
+            let departure = revocation.departure;
+            self.write(Fact::Decided(Decision::Departed { lane, departure }));
+        }
     }
 }
 
@@ -183,31 +203,31 @@ fn count_reports(store: &TestStore) -> usize {
 
 type Act = fn(&mut Machine);
 
-/// The ways in which someone can give themselves access, or lock the owner out.
-const ACTS: [(&str, Act); 6] = [
-    ("adds a manager", |at| {
+/// The ways in which someone can give themselves access, or lock the owner out, each with the employee whom it concerns.
+const ACTS: [(&str, &str, Act); 6] = [
+    ("adds a manager", "9", |at| {
         let id = (at.now_ms % 10).to_string();
         at.save(person(&id, Role::Manager, "thief"));
     }),
-    ("promotes a cashier", |at| {
+    ("promotes a cashier", "2", |at| {
         at.change("2", |it| it.role = it.role.max(Role::Supervisor));
         at.change("2", |it| it.role = Role::Manager);
     }),
-    ("changes the owner's PIN", |at| {
+    ("changes the owner's PIN", OWNER, |at| {
         let pin = hash(&format!("thief{}", at.now_ms));
         at.change(OWNER, |it| it.pin_hash = pin);
     }),
-    ("dismisses the owner", |at| {
+    ("dismisses the owner", OWNER, |at| {
         at.change(OWNER, |it| it.left = true)
     }),
-    ("demotes the owner", |at| {
+    ("demotes the owner", OWNER, |at| {
         at.change(OWNER, |it| it.role = Role::Cashier)
     }),
-    ("issues a badge", |at| {
+    ("issues a badge", "3", |at| {
         let badge = Credential::new(&at.now_ms.to_string(), [].into());
         at.edit(Edit {
             credentials: vec![(CredentialHolder::Employee("3".into()), Some(badge))],
-            ..Edit::new("3", Vec::new())
+            ..Edit::new(at.user, Vec::new())
         });
     }),
 ];
@@ -218,11 +238,12 @@ fn a_retirement_ends_the_access_that_a_thief_gained_at_any_lane() {
     let mut a = Machine::new('a', &store, 2_000);
     a.retire('b');
 
-    for ((first, at_b), (second, at_c)) in ACTS.into_iter().cartesian_product(ACTS) {
+    for ((first, gained, at_b), (second, _, at_c)) in ACTS.into_iter().cartesian_product(ACTS) {
         // The thief's clock is years ahead, so that its writes would win any merge.
         let mut b = Machine::new('b', &store, 9_000_000_000_009);
         at_b(&mut b);
         let mut c = Machine::new('c', &b.store, 3_008);
+        c.user = gained;
         at_c(&mut c);
 
         let journals = [&a, &b, &c].map(|it| &it.journal.entries[..]);
@@ -239,10 +260,11 @@ fn what_a_thief_did_at_another_lane_is_undone_before_the_stolen_journal_arrives(
     let mut a = Machine::new('a', &store, 2_000);
     a.retire('b');
 
-    for (name, act) in ACTS {
+    for (name, _, act) in ACTS {
         let mut b = Machine::new('b', &store, 3_009);
         b.save(person("9", Role::Manager, "thief"));
         let mut c = Machine::new('c', &b.store, 4_008);
+        c.user = "9";
         act(&mut c);
 
         let journals = [&a, &c].map(|it| &it.journal.entries[..]);
@@ -253,9 +275,87 @@ fn what_a_thief_did_at_another_lane_is_undone_before_the_stolen_journal_arrives(
 }
 
 #[test]
+fn editing_an_employee_does_not_confirm_what_a_thief_gave_them() {
+    let store = before_theft();
+    let mut a = Machine::new('a', &store, 2_000);
+    a.retire('b');
+
+    for (name, gained, act) in ACTS {
+        let mut b = Machine::new('b', &store, 3_009);
+        act(&mut b);
+        let mut c = Machine::new('c', &b.store, 4_000);
+        c.user = "3";
+        c.change(gained, |it| it.name = "Renamed".to_owned());
+
+        let journals = [&a, &b, &c].map(|it| &it.journal.entries[..]);
+        for met in in_every_order(&store, &journals) {
+            assert_eq!(access(&met), STAFF, "{name}");
+        }
+    }
+}
+
+/// The store is offline when someone's PIN is changed at the lane that is then stolen.
+#[test]
+fn a_late_revocation_keeps_what_the_owner_did_about_the_theft() {
+    let uploaded = before_theft();
+
+    // If the owner's own PIN was changed and the lane was not retired, nothing tells the owner from a thief.
+    for (changed, is_retired) in [("2", false), ("2", true), ("3", true), (OWNER, true)] {
+        let mut b = Machine::new('b', &uploaded, 2_000);
+        b.change(changed, |it| it.pin_hash = hash("reset"));
+
+        let mut a = Machine::new('a', &b.store, 3_000);
+        if is_retired {
+            a.retire('b');
+        }
+        a.change(OWNER, |it| it.pin_hash = hash("new"));
+        a.change("3", |it| it.left = true);
+        a.save(person("4", Role::Cashier, "hired"));
+        a.revoke('b', &uploaded);
+
+        let pin = if changed == "2" && is_retired {
+            "reset"
+        } else {
+            "own"
+        };
+        let expected = format!("1 manager new, 2 cashier {pin}, 4 cashier hired");
+        let journals = [&a, &b].map(|it| &it.journal.entries[..]);
+        for met in in_every_order(&uploaded, &journals) {
+            assert_eq!(access(&met), expected, "{changed}, {is_retired}");
+            assert_eq!(members(&met), "ac");
+        }
+    }
+}
+
+#[test]
+fn a_thiefs_own_retirement_does_not_replace_a_revocation() {
+    let uploaded = before_theft();
+
+    for (writer, claimed) in [('b', 'b'), ('b', 'a'), ('d', 'd'), ('d', 'a')] {
+        let mut b = Machine::new('b', &uploaded, 2_000);
+        b.save(person("9", Role::Manager, "thief"));
+        let certificate = admission('b', 'd').sign(&signing_key('b'), None);
+        let mut d = Machine::new('d', &b.store, 2_000);
+        d.write(Fact::Admitted(Box::new(certificate)));
+
+        let mut thief = Machine::new(writer, &d.store, 3_000);
+        let departure = thief.store.view().retirement("9", lane(claimed), 3_000);
+        thief.write(Fact::Decided(Decision::Departed {
+            lane: lane('b'),
+            departure: departure.unwrap(),
+        }));
+
+        let mut a = Machine::new('a', &thief.store, 4_000);
+        a.revoke('b', &uploaded);
+        assert_eq!(access(&a.store), STAFF, "{writer} as {claimed}");
+        assert_eq!(members(&a.store), "ac");
+    }
+}
+
+#[test]
 fn changes_by_those_who_know_of_the_retirement_count() {
     let store = before_theft();
-    for (name, act) in ACTS {
+    for (name, _, act) in ACTS {
         let mut b = Machine::new('b', &store, 9_000_000_000_009);
         act(&mut b);
 
@@ -404,6 +504,7 @@ fn a_thief_gains_nothing_by_retiring_the_lane_first() {
     b.save(person("9", Role::Manager, "thief"));
     b.retire_as("9", 'b');
     let mut c = Machine::new('c', &b.store, 3_000);
+    c.user = "9";
     c.save(person("8", Role::Manager, "thief"));
 
     let journals = [&a, &b, &c].map(|it| &it.journal.entries[..]);
@@ -416,7 +517,11 @@ fn a_thief_gains_nothing_by_retiring_the_lane_first() {
 #[test]
 fn a_lane_cannot_claim_to_have_seen_its_own_future() {
     let mut b = Machine::new('b', &before_theft(), 2_000);
-    let mut departure = b.store.view().retirement(OWNER, b.now_ms).unwrap();
+    let mut departure = b
+        .store
+        .view()
+        .retirement(OWNER, lane('b'), b.now_ms)
+        .unwrap();
     departure.seen.insert(lane('b'), u64::MAX);
     b.write(Fact::Decided(Decision::Departed {
         lane: lane('b'),
