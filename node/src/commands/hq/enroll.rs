@@ -118,10 +118,17 @@ pub fn revoke(args: &HqRevokeArgs) -> Result<Report> {
     };
     office.post::<()>("/v1/revocations", &request)?;
 
-    describe_revocation(office, store).context(
+    let mut report = describe_revocation(office, store).context(
         "the revocation has taken effect, but the store's remaining registers could not be listed. \
          Run this command again to see them",
-    )
+    )?;
+
+    if args.lane.is_some() {
+        report.text += "\n\nUnless a manager has retired it at another register, the store will undo its changes to staff \
+                        that head office lacks, and those that depend on them. Earlier PINs may then work again.\n\
+                        Once the store is online, have it check its staff and replace its PINs.";
+    }
+    Ok(report)
 }
 
 /// Lists the keys, because revoking one can suspend others, and the lanes that remain, because a thief may have one
